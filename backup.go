@@ -2,6 +2,7 @@ package aergo
 
 import (
 	"context"
+	"errors"
 	"io"
 	"math"
 
@@ -13,7 +14,7 @@ import (
 
 // Verify checks the whole history of all branches, as aergo verify --full does. It checks every signature and right, and runs every
 // transaction again, so its time grows with the history. It fails with [ErrVerification] if anything is forged or damaged. It also fails
-// if it cannot run a transaction again, as after an erasure.
+// if it cannot run a transaction again, as after an erasure, or if the contents of a file are missing.
 func (db *DB) Verify(ctx context.Context) error {
 	end, err := db.takeTurn(ctx)
 	if err != nil {
@@ -29,6 +30,7 @@ func (db *DB) Verify(ctx context.Context) error {
 // A bundle is not encrypted, and has no key, so back up your key separately.
 //
 // A bundle has only blocks. So if writes wait in a clone, Backup fails with [ErrConflict] and writes nothing. Call [DB.Sync] first.
+// It also fails if the bundle would lack anything else: the contents of a file, old blocks, or a scratch or local-only branch.
 func (db *DB) Backup(ctx context.Context, to io.Writer) error {
 	end, err := db.beginWrite(ctx) // the key signs the heads of the branches
 	if err != nil {
@@ -45,7 +47,7 @@ func (db *DB) Backup(ctx context.Context, to io.Writer) error {
 			return err
 		}
 	}
-	return db.repo.WriteBundle(ctx, to, db.Key(), "", nil, true)
+	return db.repo.WriteBundle(ctx, to, db.Key(), repo.BundleOptions{})
 }
 
 // Restore makes a ledger in the folder dir from a bundle of [DB.Backup], and verifies it as [DB.Verify] does. The folder must not
@@ -67,7 +69,11 @@ func Restore(ctx context.Context, dir string, backup io.ReadSeeker) error {
 	if err != nil {
 		return err
 	}
-	return restored.Close()
+	missing, err := restored.Node(nil).MissingFiles()
+	if err == nil && missing > 0 {
+		err = fault.New(fault.WouldBeIncomplete, "Restore another backup.", "the ledger in %s is restored, but the bundle lacks the contents of %d of its files", dir, missing)
+	}
+	return errors.Join(err, restored.Close())
 }
 
 // A borrowedFile stays open for its owner.

@@ -49,13 +49,14 @@ func (db *DB) Prove(ctx context.Context, table string, key ...any) ([]byte, erro
 }
 
 // VerifyProof checks a proof of [DB.Prove] against the id of its ledger, which you must have from a source that you trust. It fails with
-// [ErrVerification] if the proof is forged or belongs to another ledger. It refuses a proof on a branch that any writer could have made.
+// [ErrVerification] if the proof is forged or belongs to another ledger. It refuses a proof on a branch that any writer could have made,
+// and one whose block the producer has not published.
 func VerifyProof(data []byte, ledgerID string) (Proven, error) {
 	id, err := objectstore.ParseHash(ledgerID)
 	if err != nil {
 		return Proven{}, fault.New(fault.InvalidValue, "Pass the result of DB.ID.", "%q is not the id of a ledger", ledgerID)
 	}
-	report, err := proof.VerifyRegistered(data, &id)
+	report, err := proof.Verify(data, &id)
 	if err != nil {
 		return Proven{}, err
 	}

@@ -63,7 +63,7 @@ func (s *shared) fetchOptions() repo.FetchOptions {
 }
 
 func (s *shared) cloneOptions() repo.FetchOptions {
-	return repo.FetchOptions{Remote: s.fetchOptions().Remote, Execute: client.ExecutedByClone}
+	return repo.FetchOptions{Remote: s.fetchOptions().Remote}
 }
 
 // sending returns the view through which merges and grants reach the remote at once.

@@ -172,7 +172,7 @@ func TestAMergedBlockIsNotProvenByItsTarget(t *testing.T) {
 		if err != nil {
 			return proof.Report{}, err
 		}
-		return proof.JudgeHere(s.Ledger(), raw)
+		return proof.Options{Accept: proof.Gaps{Branch: "eu"}}.JudgeHere(s.Ledger(), raw)
 	}
 	if rep, err := rows(); err != nil || rep.Branch != "eu" {
 		t.Errorf("proven by %s, %v", rep.Branch, err)

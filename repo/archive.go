@@ -39,10 +39,11 @@ type Archived struct {
 // stay, and so does all that a merge of the present branches needs. Whatever needs an archived block then fails with AG0205 and
 // names the place; FetchOptions.Unshallow brings the blocks back.
 //
-// The bundle is that of WriteBundle for key, without files. Archive deletes nothing before it has cloned the stored bundle into a
+// The bundle is that of WriteBundle for key. With files, it has their contents, because clones no longer learn of the earlier
+// versions. Archive deletes nothing before it has cloned the stored bundle into a
 // temporary folder and executed it again. It never overwrites a bundle, but uses one that has the blocks. So after an interruption,
 // call it again. With a nil place, Archive only returns what it would move.
-func (r *Repository) Archive(ctx context.Context, key crypto.Signer, before string, to ArchivePlace) (did Archived, err error) {
+func (r *Repository) Archive(ctx context.Context, key crypto.Signer, before string, to ArchivePlace, files bool) (did Archived, err error) {
 	if err := r.admitWriteUnless(ctx, to == nil); err != nil {
 		return did, err
 	}
@@ -65,7 +66,7 @@ func (r *Repository) Archive(ctx context.Context, key crypto.Signer, before stri
 		return did, err
 	}
 	if len(cut.Blocks) > 0 {
-		if archive.Newest, err = r.writeArchive(ctx, key, cut, to); err != nil {
+		if archive.Newest, err = r.writeArchive(ctx, key, cut, to, files); err != nil {
 			return did, err
 		}
 	}
@@ -75,13 +76,14 @@ func (r *Repository) Archive(ctx context.Context, key crypto.Signer, before stri
 }
 
 // writeArchive writes and verifies an archive. It returns the time of its newest block.
-func (r *Repository) writeArchive(ctx context.Context, key crypto.Signer, cut gc.Cut, to ArchivePlace) (newest int64, err error) {
-	err = to.Create(func(w io.Writer) error { return r.WriteBundle(ctx, w, key, "", nil, false) })
+func (r *Repository) writeArchive(ctx context.Context, key crypto.Signer, cut gc.Cut, to ArchivePlace, files bool) (newest int64, err error) {
+	o := BundleOptions{NoFiles: !files, NoWaiting: true, NoLocal: true, Shallow: true} // the replica keeps these, and earlier archives the old blocks
+	err = to.Create(func(w io.Writer) error { return r.WriteBundle(ctx, w, key, o) })
 	taken := errors.Is(err, fs.ErrExist)
 	if err != nil && !taken {
 		return 0, err
 	}
-	switch newest, err = r.verifyArchive(ctx, cut, to, key == nil); {
+	switch newest, err = r.verifyArchive(ctx, cut, to, FetchOptions{Execute: math.MaxInt, NoFiles: !files, Unpublished: key == nil}); {
 	case err == nil:
 		return newest, nil
 	case taken && !fault.IsLocalFailure(err) && ctx.Err() == nil:
@@ -90,8 +92,8 @@ func (r *Repository) writeArchive(ctx context.Context, key crypto.Signer, cut gc
 	return 0, fmt.Errorf("nothing was removed, because the archive %s could not be verified: %w", to, err)
 }
 
-// verifyArchive checks that a clone of the archive has all blocks of a cut.
-func (r *Repository) verifyArchive(ctx context.Context, cut gc.Cut, at ArchivePlace, keyless bool) (newest int64, err error) {
+// verifyArchive checks that a clone of the archive has all blocks of a cut, and the files that the options ask for.
+func (r *Repository) verifyArchive(ctx context.Context, cut gc.Cut, at ArchivePlace, o FetchOptions) (newest int64, err error) {
 	file, err := at.Open()
 	if err != nil {
 		return 0, err
@@ -103,13 +105,16 @@ func (r *Repository) verifyArchive(ctx context.Context, cut gc.Cut, at ArchivePl
 		return 0, fault.MarkOS(err)
 	}
 	defer dir.Remove()
-	clone, did, err := Clone(ctx, dir.Path, r.ledger.ID(), from, FetchOptions{Execute: math.MaxInt, NoFiles: true, Unpublished: keyless}, Options{Now: r.clock})
+	clone, did, err := Clone(ctx, dir.Path, r.ledger.ID(), from, o, Options{Now: r.clock})
 	if err != nil {
 		return 0, err
 	}
 	defer clone.Close()
 	if err := did.Err(); err != nil {
 		return 0, err
+	}
+	if did.NoFiles > 0 && !o.NoFiles {
+		return 0, fault.New(fault.WouldBeIncomplete, "Choose another name.", "it lacks the contents of %d of the files", did.NoFiles)
 	}
 	history, missing := clone.ledger.History(), slicesx.Set(cut.Blocks)
 	for b, err := range history.Walk(false, slicesx.Map(did.Branches, func(b FetchedBranch) objectstore.Hash { return b.Head })...) {

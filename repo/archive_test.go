@@ -58,7 +58,7 @@ func (a *attic) source() repo.Source {
 
 func (s *story) archive(before string, to *attic) repo.Archived {
 	s.Helper()
-	did, err := s.Archive(ctx, s.key, before, to)
+	did, err := s.Archive(ctx, s.key, before, to, true)
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -167,7 +167,7 @@ func TestDamagedArchiveRemovesNothing(t *testing.T) {
 	} {
 		to := &attic{name: name}
 		to.stored = func() { to.data = damage(to.data) }
-		if _, err := s.Archive(ctx, s.key, "main", to); err == nil {
+		if _, err := s.Archive(ctx, s.key, "main", to, true); err == nil {
 			t.Errorf("%s: the archive was accepted", name)
 		}
 	}

@@ -156,7 +156,8 @@ func TestAStrangerChecksWhatIsFinal(t *testing.T) {
 		if _, err := proof.Verify(past, &id); err != nil {
 			t.Errorf("who knows nothing else: %v", err)
 		}
-		if rep, err := proof.Judge(past, proof.Options{Directory: s.export()}); err != nil || len(rep.Notices) != 1 {
+		s.wants("AG0604", second(proof.Judge(past, proof.Options{Directory: s.export()})))
+		if rep, err := proof.Judge(past, proof.Options{Directory: s.export(), Accept: proof.Gaps{Unconfirmed: true}}); err != nil || len(rep.Notices) != 1 {
 			t.Errorf("who knows the newest directory: %+v, %v", rep.Notices, err)
 		}
 		_, err = proof.JudgeHere(s.Ledger(), past)

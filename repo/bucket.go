@@ -296,19 +296,40 @@ func (s Node) RepairStore(ctx context.Context) error {
 	return err
 }
 
-// forgetBucket reads the cold parts of a ledger back to this disk, and then removes the address of the bucket.
+// forgetBucket is leaveBucket, and also removes the keys of an encrypted bucket.
 func forgetBucket(dir string, o Options) error {
+	if err := leaveBucket(dir, o, false); err != nil {
+		return err
+	}
+	return os.RemoveAll(filepath.Join(dir, metaDir, bucketKeysFile))
+}
+
+// leaveBucket reads the cold parts of a ledger back to this disk, and then removes the address of the bucket. With needsFiles, it
+// changes nothing unless the bucket has the contents of files that this disk lacks.
+func leaveBucket(dir string, o Options, needsFiles bool) error {
 	r, err := openOn(nil, dir, Options{ReadOnly: true, Bucket: o.Bucket, Wait: o.Wait})
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(r.ledger.Store().Recall(context.Background()), r.Close()); err != nil {
+	if needsFiles {
+		err = r.checkBucketHasFiles()
+	}
+	if err == nil {
+		err = r.ledger.Store().Recall(context.Background())
+	}
+	if err := errors.Join(err, r.Close()); err != nil {
 		return err
 	}
-	if err := os.Remove(filepath.Join(dir, metaDir, bucketFile)); err != nil {
+	return os.Remove(filepath.Join(dir, metaDir, bucketFile))
+}
+
+func (r *Repository) checkBucketHasFiles() error {
+	canRecall, err := r.files.CanRecall(context.Background())
+	if err != nil || canRecall {
 		return err
 	}
-	return os.RemoveAll(filepath.Join(dir, metaDir, bucketKeysFile))
+	return fault.New(fault.WouldBeIncomplete, "Make the store reachable. If it has lost them: aergo store detach --no-files",
+		"the ledger stays attached, because the contents of some files are neither on this disk nor to be found in the store")
 }
 
 // SetCache sets BucketConfig.Cache of the ledger in dir, and drops what is beyond that from this disk. With zero, it reads all cold parts
@@ -344,26 +365,33 @@ func SetCache(ctx context.Context, dir string, bytes int64, o Options) (_ *Repos
 	return r, nil
 }
 
-// Detach turns an attached ledger into an ordinary replica and leaves the bucket unchanged. It needs Options.Bucket only to read cold
-// parts back. away is the number of files that are complete only in the bucket. The ledger must not be open.
-func Detach(dir string, o Options) (away int, err error) {
+// Detach turns an attached ledger into an ordinary replica and leaves the bucket unchanged. It needs Options.Bucket only to read back
+// what this disk lacks: cold parts and, with files, the contents of files. The ledger must not be open.
+func Detach(dir string, files bool, o Options) (err error) {
 	if dir, err = Find(dir); err != nil {
-		return 0, err
+		return err
 	}
-	var r *Repository
-	err = forgetBucket(dir, o)
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, ErrNoStore
+	at, kept, err := readBucketConfig(dir)
+	if err != nil || !kept {
+		return cmp.Or(err, ErrNoStore)
 	}
-	if err == nil {
-		r, err = openOn(nil, dir, Options{})
+	if err := leaveBucket(dir, o, files); err != nil {
+		return err
+	}
+
+	// Only a detached replica can write without the bucket's turn, so the files come last.
+	r, err := openOn(nil, dir, Options{})
+	if err != nil {
+		return err
+	}
+	if files {
+		err = r.files.Recall(func() (objectstore.Bucket, error) { return r.openBucket(at, o) })
 	}
 	if err != nil {
-		return 0, err
+		err = fault.New(fault.PartlyDone, "Clone the store to another folder, and then run here: aergo fetch --files FOLDER",
+			"the ledger is detached, but the contents of some files are only in the store: %w", err)
 	}
-	err = r.replica().WantMissingFiles()
-	wanted, e := r.ledger.WantedFiles()
-	return len(wanted), errors.Join(err, e, r.Close())
+	return errors.Join(err, r.replica().WantMissingFiles(), r.Close(), os.RemoveAll(filepath.Join(dir, metaDir, bucketKeysFile)))
 }
 
 // Restore copies a ledger from its bucket to dir. It trusts only the ledger id; a zero id accepts any ledger. The replica

@@ -192,7 +192,7 @@ func TestOperationsOnAMissingStore(t *testing.T) {
 	if _, err := repo.SetCache(ctx, s.dir, 0, repo.Options{}); !errors.Is(err, repo.ErrNoStore) {
 		t.Errorf("SetCache: %v", err)
 	}
-	if _, err := repo.Detach(s.dir, repo.Options{}); !errors.Is(err, repo.ErrNoStore) {
+	if err := repo.Detach(s.dir, true, repo.Options{}); !errors.Is(err, repo.ErrNoStore) {
 		t.Errorf("Detach: %v", err)
 	}
 }

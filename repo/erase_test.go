@@ -37,7 +37,7 @@ func (s *story) onDisk(text string) (files []string) {
 	return files
 }
 
-// eraseRow has the directory erase a row of people.person.
+// eraseRow has the directory erase a row of people.person, even if a branch still has it, as a branch of another replica may.
 func (s *story) eraseRow(id int64) change.Erasure {
 	s.Helper()
 	key, err := change.StateKey("people", "person", []any{id})
@@ -49,7 +49,7 @@ func (s *story) eraseRow(id int64) change.Erasure {
 		s.Fatal(err)
 	}
 	for _, c := range e.Changes {
-		if err := s.Change(ctx, s.key, c); err != nil {
+		if err := s.Direct(s.key, c); err != nil {
 			s.Fatal(err)
 		}
 	}
@@ -69,8 +69,11 @@ func TestErasedRowStaysUntilItChanges(t *testing.T) {
 	if len(s.onDisk(secret)) == 0 {
 		t.Fatal("no file has the name: the test says nothing")
 	}
+	plan := sure(change.EraseRow(s.Ledger(), dd.ReasonSecret, sure(change.StateKey("people", "person", []any{int64(2)}))))
+	s.wants("AG0767", plan.Check(s.Ledger()))
+	s.wants("AG0767", s.Change(ctx, s.key, plan.Changes[0]))
 	e := s.eraseRow(2)
-	if len(e.Staying) != 1 || e.Staying[0].Text() != "people.person 2" || e.Values != 1 || e.Transactions != 1 {
+	if e.Values != 1 || e.Transactions != 1 {
 		t.Errorf("%+v", e)
 	}
 	if is, err := s.Status(); err != nil || len(is.Erasing) != 1 || is.Erasing[0].Text() != "people.person 2" {
@@ -116,7 +119,7 @@ func TestEraseRevertsAndChoices(t *testing.T) {
 		t.Fatal(err)
 	}
 	e, err := change.EraseTransaction(s.Ledger(), dd.ReasonMistake, named.Transaction)
-	if err != nil || e.Transactions != 2 || len(e.Staying) != 0 {
+	if err != nil || e.Transactions != 2 || e.Check(s.Ledger()) != nil {
 		t.Fatalf("%+v, %v", e, err)
 	}
 	for _, c := range e.Changes {

@@ -45,7 +45,7 @@ func (s *story) erase(rev string) (plans []change.Erasure) {
 			s.Fatal(err)
 		}
 		for _, c := range e.Changes {
-			if err := s.Change(ctx, s.key, c); err != nil && code(err) != "AG0707" {
+			if err := s.Direct(s.key, c); err != nil && code(err) != "AG0707" {
 				s.Fatal(err)
 			}
 		}
@@ -118,7 +118,7 @@ func TestEraseAPerson(t *testing.T) {
 		t.Fatal("the name is nowhere: the test says nothing")
 	}
 	s.call("eu", "people", "rename", args{"id": int64(2), "name": "gone"})
-	if plan := s.erase(joined); len(plan[0].Staying) > 0 || plan[0].Values != 1 || plan[0].Transactions != 1 {
+	if plan := s.erase(joined); plan[0].Check(s.Ledger()) != nil || plan[0].Values != 1 || plan[0].Transactions != 1 {
 		t.Errorf("%+v", plan)
 	}
 	s.erase(refused.String())

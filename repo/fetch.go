@@ -16,7 +16,8 @@ type Source = replicate.Source
 // FetchOptions say what to fetch. The zero value fetches all branches with their whole history. The fields are:
 //
 //	Branches           names, or patterns such as eu/*; empty means all branches
-//	Execute            the largest number of transactions that are executed again; for the rest, signatures, rights and states are verified
+//	Execute            the largest number of transactions that are executed again: 50,000 for 0, none for ExecuteNone; for the rest,
+//	                   signatures, rights and states are verified
 //	Depth              the number of newest blocks that come with their transactions; 0 means all, StateOnly none
 //	Contract           with StateOnly: only the rows of this contract
 //	Headers            only headers, and no state
@@ -31,6 +32,9 @@ type Source = replicate.Source
 //	DataProgress       is called, also within a block, with the received bytes and the bytes of changed rows that were checked
 //	FileProgress       is called with the size of each received part of a file
 type FetchOptions = replicate.FetchOptions
+
+// ExecuteNone is the FetchOptions.Execute of a fetch that executes no transaction again.
+const ExecuteNone = replicate.ExecuteNone
 
 // StateOnly is the FetchOptions.Depth of a replica that gets the state of each head and no transactions.
 const StateOnly = replicate.StateOnly
@@ -98,17 +102,27 @@ func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (Taken, err
 	return r.replica().TakeDirectory(ctx, data)
 }
 
-// WriteBundle writes the part of the ledger that key may read, in the format of OpenBundle. after is a
-// revision that the reader already has with all its ancestors; it may be empty. If files is set, the bytes
-// of the files follow. WriteBundle signs the heads of the branches that key produces, so their blocks cannot be undone.
-// That does not offer an unregistered branch to other accounts. With a nil key it writes all branches as they are, and
-// signs nothing.
-func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
+// BundleOptions narrow a bundle. With the zero value, it has all that the replica shows. The fields are:
+//
+//	Since      a revision that the reader has already, with all its ancestors
+//	Branches   names, or patterns such as eu/*; empty means all branches
+//	NoFiles    leave out the contents of files
+//	NoWaiting  leave out the changes that wait for a block
+//	NoLocal    leave out scratch, local-only and deleted branches, which no bundle has
+//	Shallow    leave out the transactions of old blocks, if this replica lacks them
+type BundleOptions = replicate.BundleOptions
+
+// WriteBundle writes the ledger in the format of OpenBundle. If the bundle would lack something that the options do not leave out, it
+// fails with AG0766 and writes nothing. That includes branches which key may not read.
+//
+// WriteBundle signs the heads of the branches that key produces, so their blocks cannot be undone. That does not offer an unregistered
+// branch to other accounts. With a nil key it writes all branches as they are, and signs nothing.
+func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, o BundleOptions) error {
 	if err := r.admit(ctx); err != nil {
 		return err
 	}
 
-	return r.replica().WriteBundle(ctx, to, key, after, branches, files)
+	return r.replica().WriteBundle(ctx, to, key, o)
 }
 
 // OpenBundle returns the ledger in a file. The file need not be trusted.

@@ -124,7 +124,7 @@ func TestKilledInCopy(t *testing.T) {
 	rng := rand.New(rand.NewPCG(seed, 2))
 	s := harbour(t, 97)
 	var early bytes.Buffer
-	if err := s.WriteBundle(ctx, &early, s.key, "", nil, true); err != nil {
+	if err := s.WriteBundle(ctx, &early, s.key, repo.BundleOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	for range 60 {

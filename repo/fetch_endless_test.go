@@ -102,7 +102,7 @@ func TestBranchesShareTheirHistoryInAFetch(t *testing.T) {
 	s := long(t, 1503)
 	cloneSize := func() int {
 		var bundle bytes.Buffer
-		if err := s.WriteBundle(ctx, &bundle, s.key, "", nil, false); err != nil {
+		if err := s.WriteBundle(ctx, &bundle, s.key, repo.BundleOptions{NoFiles: true}); err != nil {
 			t.Fatal(err)
 		}
 		c, _ := s.clone(s.key, (&attic{data: bundle.Bytes()}).source(), full)

@@ -42,7 +42,7 @@ func (s *story) coldReads(work func()) int {
 // A table of 6,000 rows has about 100 nodes more than one of 2,000.
 func TestCloneAndFetchDoNotLoadTablesAgain(t *testing.T) {
 	const entries = "SELECT count(*), sum(amount * n), min(customer) FROM book.entry"
-	for name, execute := range map[string]int{"nothing": 0, "a part": 4, "all": 1 << 30} {
+	for name, execute := range map[string]int{"nothing": repo.ExecuteNone, "a part": 4, "all": 1 << 30} {
 		t.Run("the clone executes "+name, func(t *testing.T) {
 			measure := func(half int64) (query, fetch int) {
 				s := orderBookOf(t, half)

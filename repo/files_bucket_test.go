@@ -83,10 +83,7 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 		must(err)
 		must(s.Close())
 		if name == "old" {
-			away, err := repo.Detach(s.dir, repo.Options{})
-			if err != nil || away != 0 {
-				t.Fatalf("%d files are only in the old bucket, %v", away, err)
-			}
+			must(repo.Detach(s.dir, true, repo.Options{}))
 		}
 	}
 	reads := func(when string) {
@@ -111,14 +108,13 @@ func TestFilesMoveToAnotherBucket(t *testing.T) {
 	must(s.Close())
 	reads("after store mend")
 
-	// A machine that never had the bytes says so when it leaves the bucket.
+	// A machine that never had the bytes leaves the bucket without them only on request.
 	dir := t.TempDir()
 	r, err := repo.Restore(dir, repo.BucketConfig{Address: "new"}, objectstore.Hash{}, o)
 	must(err)
 	must(r.Close())
-	if away, err := repo.Detach(dir, repo.Options{}); err != nil || away != 1 {
-		t.Errorf("%d files are only in the bucket, want 1; %v", away, err)
-	}
+	s.wants("AG0766", repo.Detach(dir, true, repo.Options{}))
+	must(repo.Detach(dir, false, repo.Options{}))
 	// It gets them from another copy, which reads them in the bucket.
 	other := t.TempDir()
 	r, err = repo.Restore(other, repo.BucketConfig{Address: "new"}, objectstore.Hash{}, o)

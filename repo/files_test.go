@@ -176,7 +176,7 @@ func filesLikeFolders(t *testing.T, r *rand.Rand) {
 	bundle := filepath.Join(t.TempDir(), "bundle")
 	f, err := os.Create(bundle)
 	fail(err)
-	fail(errors.Join(s.WriteBundle(ctx, f, s.key, "", nil, true), f.Close()))
+	fail(errors.Join(s.WriteBundle(ctx, f, s.key, repo.BundleOptions{}), f.Close()))
 	from, err := repo.OpenBundle(bundle)
 	fail(err)
 	defer from.Close()

@@ -234,7 +234,7 @@ var harmless = map[string]string{
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
 		NoteRedone RenameBranch SetCallTimeout SetTakesSource Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,
-	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge Moved Node Readable ReadableByPeer Reconfigured Take Unpublished WriteBundle`,
+	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge MissingFiles Moved Node Readable ReadableByPeer Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,
 	"it needs a branch that has diverged: TestOnlyTheProducerReconciles":                                              `ReconcileWith`,
 	"it puts a head back to where this package had it":                                                                `RestoreHead`,

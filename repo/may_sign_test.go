@@ -30,7 +30,7 @@ func (s *story) backup() func() *story {
 		s.Fatal(err)
 	}
 	defer f.Close()
-	if err := s.WriteBundle(ctx, f, s.key, "", nil, true); err != nil {
+	if err := s.WriteBundle(ctx, f, s.key, repo.BundleOptions{}); err != nil {
 		s.Fatal(err)
 	}
 	return func() *story {

@@ -23,7 +23,8 @@ type admission func(head dd.State, now int64, op dd.SignedOperation) error
 func admitAny(dd.State, int64, dd.SignedOperation) error { return nil }
 
 // admitCurrent refuses a revocation, a protection or an erasure whose author has not seen blocks that it affects, and a revocation
-// that makes one of its own last blocks invalid (AG0605). It also refuses an erasure that would bypass a required review.
+// that makes one of its own last blocks invalid (AG0605). It also refuses an erasure that would bypass a required review, or
+// leave its value on a branch.
 func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperation) error {
 	what, planned, err := dd.DecodeOperation(op.Data)
 	if err != nil {
@@ -49,7 +50,10 @@ func (r *Repository) admitCurrent(head dd.State, now int64, op dd.SignedOperatio
 		if err := checkKeepsReviewedFiles(r.ledger, head, erase, branches); err != nil {
 			return err
 		}
-		return checkErasesAll(r.ledger, head, erase, branches, intended)
+		if err := checkErasesAll(r.ledger, head, erase, branches, intended); err != nil {
+			return err
+		}
+		return change.CheckNotCurrent(r.ledger, erase)
 	}
 	if revocation, ok := planned.(dd.RevokeKey); ok {
 		if err := change.CheckLastBlocks(r.ledger, head, after, revocation); err != nil {

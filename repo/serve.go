@@ -63,7 +63,7 @@ func (s Node) KeepGitTag(id branch.ID, tag []byte) error {
 // Take creates a replica of a ledger in dir from a pushed stream, and returns a verdict for each branch. It
 // executes no transactions.
 func Take(ctx context.Context, dir string, from *sync.Reader) ([]sync.Verdict, error) {
-	r, did, err := Clone(ctx, dir, objectstore.Hash{}, replicate.Stream(from), FetchOptions{}, Options{})
+	r, did, err := Clone(ctx, dir, objectstore.Hash{}, replicate.Stream(from), FetchOptions{Execute: ExecuteNone}, Options{})
 	if err == nil {
 		err = r.Close()
 	}

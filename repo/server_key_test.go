@@ -326,7 +326,7 @@ func TestAStolenMachineAppliesNoOutdatedChoice(t *testing.T) {
 			}
 			if c.erase {
 				for _, erase := range sure(change.EraseTransaction(s.Ledger(), dd.ReasonMistake, seen.Transaction)).Changes {
-					if err := s.Change(ctx, s.key, erase); err != nil {
+					if err := s.Direct(s.key, erase); err != nil {
 						t.Fatal(err)
 					}
 				}

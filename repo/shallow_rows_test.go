@@ -54,7 +54,7 @@ func TestRowsStay(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.WriteBundle(ctx, file, s.key, since+"~2", nil, true); err != nil {
+		if err := s.WriteBundle(ctx, file, s.key, repo.BundleOptions{Since: since + "~2"}); err != nil {
 			t.Fatal(err)
 		}
 		if err := file.Close(); err != nil {

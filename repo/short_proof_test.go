@@ -23,10 +23,10 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// lightly verifies a short proof with the verifier that links no database.
+// lightly verifies a short proof with the verifier that links no database, and accepts its gaps.
 func (s *story) lightly(file, directory []byte) (short.Report, error) {
 	id := s.Ledger().ID()
-	return short.Verify(file, short.Options{Ledger: &id, Directory: directory})
+	return short.Verify(file, short.Options{Ledger: &id, Directory: directory, Accept: proof.AllGaps()})
 }
 
 func (s *story) directs(changes ...dd.Change) {
@@ -106,10 +106,12 @@ func TestAProofNeedsNoKey(t *testing.T) {
 	if rep := sure(s.lightly(file, nil)); !rep.Unpublished || len(rep.Notices) != 1 || rep.Call.Args["sku"] != "tea" {
 		t.Errorf("the newest block: %+v", rep)
 	}
+	s.wants("AG0604", second(short.Verify(file, short.Options{})))
+	s.wants("AG0604", second(proof.Verify(file, nil)))
 	s.wants("AG0502", second(s.As(accountOf("alice")).ProveTransaction(ctx, nil, sold.Transaction.String())))
 	sure(s.Undo(ctx, s.key, "main", 1, ""))
 	s.sales("", 1)
-	s.wants("AG0604", second(proof.JudgeHere(s.Ledger(), file)))
+	s.wants("AG0604", second(proof.Options{Accept: proof.AllGaps()}.JudgeHere(s.Ledger(), file)))
 }
 
 func TestAFormerProducerProvesNothing(t *testing.T) {
@@ -129,7 +131,7 @@ func TestAFormerProducerProvesNothing(t *testing.T) {
 			his.sales("", 1)
 			sealed := sure(his.ProveRow(ctx, nil, "", "shop", "item", []any{"tea"}))
 			for _, file := range [][]byte{sealed, his.publish(), sure(his.FullProofs().ProveRow(ctx, s.key, "", "shop", "item", []any{"tea"}))} {
-				if rep := sure(proof.Verify(file, nil)); rep.DirectoryNumber != 3 || rep.DirectoryTime.IsZero() {
+				if rep := sure(proof.Judge(file, proof.Options{Accept: proof.AllGaps()})); rep.DirectoryNumber != 3 || rep.DirectoryTime.IsZero() {
 					t.Errorf("the report does not date the rights: %+v", rep)
 				}
 				s.wants("AG0502", second(proof.Judge(file, proof.Options{Directory: s.export()})))
@@ -278,7 +280,7 @@ func TestWriteShortProofVectors(t *testing.T) {
 	}
 	var list []map[string]any
 	add := func(name string, file []byte) {
-		rep := sure(proof.Verify(file, nil))
+		rep := sure(proof.Judge(file, proof.Options{Accept: proof.AllGaps()}))
 		list = append(list, map[string]any{"name": name, "ledger": rep.Ledger, "branch": rep.Branch, "block": rep.Block, "kind": rep.Kind, "proof": hex.EncodeToString(file)})
 	}
 	s := begin(t, fixed(9))

@@ -221,7 +221,7 @@ func (s *story) verify() audit.Report {
 
 // valid tells whether a full verification has found nothing false, and has said so if it skipped a block.
 func valid(r audit.Report, err error) bool {
-	if r.Unexecuted+r.Shallow+r.Unjudged+r.OtherEngine > 0 {
+	if r.Unexecuted+r.Shallow+r.Unjudged+r.OtherEngine+r.MissingFiles > 0 {
 		return code(err) == audit.IncompleteCode
 	}
 	return err == nil

@@ -391,11 +391,12 @@ func (w *week) erase(p *person, id int64) {
 	w.must(err)
 	e, err := change.EraseRow(w.server.Ledger(), dd.ReasonSecret, key)
 	w.must(err)
+	held := e.Check(w.server.Ledger()) != nil
 	for _, c := range e.Changes {
-		w.must(w.server.Change(ctx, w.server.key, c))
+		w.must(w.server.Direct(w.server.key, c))
 	}
 	w.same("main after an erasure", w.rows(w.server, "main"), before)
-	if held := len(e.Staying) > 0; foundIn(w.server, name, held) {
+	if foundIn(w.server, name, held) {
 		w.Fatalf("the server still has %s", name)
 	}
 	w.fetch(p)

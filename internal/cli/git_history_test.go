@@ -94,7 +94,7 @@ func (h *gitHistory) eraseARow() {
 	h.push()
 	h.must("sql", fmt.Sprintf("DELETE FROM item WHERE id = %d", h.step))
 	h.must("erase", "shop.item", fmt.Sprint(h.step), "--reason", "secret", "--yes")
-	h.push("--rewrite")
+	h.push()
 }
 
 func (h *gitHistory) delete(at int) {

@@ -167,15 +167,15 @@ func TestWatch(t *testing.T) {
 	})
 }
 
-// A file that is behind may still have a row whose value the ledger has erased.
+// A file that is behind may still have a row, so an erasure updates it, or fails.
 func TestFileFollowsAnErasure(t *testing.T) {
 	s := tracked(t, blog)
 	kill := s.application("BEGIN")
 	s.aergo("sql", "DELETE FROM author WHERE id = 2")
+	s.refuses("working copy", "erase", "app.author", "2", "--reason", "person", "--yes")
 	kill()
-	s.aergo("erase", "app.author", "2", "--reason", "person", "--yes")
 	s.has("SELECT name FROM author", "ann, zoe")
-	s.aergo("checkout", "app")
+	s.aergo("erase", "app.author", "2", "--reason", "person", "--yes")
 	s.has("SELECT name FROM author", "ann")
 	if data, err := os.ReadFile(s.file); err != nil || strings.Contains(string(data), "zoe") {
 		t.Fatal("the file still has the bytes of the value", err)

@@ -14,9 +14,6 @@ import (
 	"github.com/aergo-git/aergo-git/request"
 )
 
-// ExecutedByClone is how many transactions a clone executes again, which takes about ten seconds.
-const ExecutedByClone = 50_000
-
 // Fetch is the first step of a pull. It waits for the open transactions of a branch before it moves that.
 func Fetch(ctx context.Context, r *repo.Repository, from repo.Source, o repo.FetchOptions) (repo.Fetched, error) {
 	ctx, endTask := txlock.BeginTask(ctx)

@@ -305,13 +305,17 @@ func (r Report) skipped() int {
 	return r.Shallow + r.OtherEngine + r.Unexecuted + r.WithoutEVM + r.Unjudged
 }
 
-// Incomplete returns an error with IncompleteCode if blocks were skipped, wholly or in part.
+// Incomplete returns an error with IncompleteCode if blocks were skipped, wholly or in part, or if files are missing.
 func (r Report) Incomplete() error {
-	if r.skipped() == 0 {
-		return nil
+	switch {
+	case r.skipped() > 0:
+		return fault.New(IncompleteCode, "No error was found. For the results that were not checked, you rely on the producers.",
+			"the verification is not complete: it could not check %d of the blocks in full", r.skipped())
+	case r.MissingFiles > 0:
+		return fault.New(IncompleteCode, "A replica can get them from another one: aergo fetch --files SOURCE",
+			"the verification is not complete: the contents of %d of the files are missing", r.MissingFiles)
 	}
-	return fault.New(IncompleteCode, "No error was found. For the results that were not checked, you rely on the producers.",
-		"the verification is not complete: it could not check %d of the blocks in full", r.skipped())
+	return nil
 }
 
 // incomplete fails if a full verification has skipped a block, because a producer could hide false results there.

@@ -21,6 +21,7 @@ import (
 type Gaps struct {
 	Erased   bool // blocks that need data which the directory has erased
 	Archived bool // blocks that were moved to an archive, and merges of their calls
+	Files    bool // files whose contents are missing
 }
 
 // Accepted names the causes of the gaps that Accept has accepted, oldest first.
@@ -49,6 +50,9 @@ func Accept(ctx context.Context, r *ledger.Ledger, report Report, expected Gaps)
 		if report.Shallow = max(0, report.Shallow-blocks); report.Shallow == 0 {
 			report.Unjudged = 0
 		}
+	}
+	if expected.Files {
+		report.MissingFiles = 0
 	}
 	return a, report.Incomplete()
 }

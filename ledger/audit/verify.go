@@ -60,6 +60,7 @@ type Report struct {
 	WithoutGas   int // blocks whose rows and results were compared, but whose gas was not recomputed: see sqlcontract.CheckSQLite
 	Unjudged     int // merges and cherry-picks whose record was not checked: only the headers of their sources are here
 	Imported     int // blocks of a migration from format 0; the owner vouches for their rights and results, so they are never executed
+	MissingFiles int // versions of files whose contents are missing or damaged; only the verification of a repository with Options.Full counts them
 	DirBlocks    int
 	Unproven     []string              // contracts whose rows were changed by those transactions of Unexecuted that did not run; ascending
 	Liars        []objectstore.Account // producers whom a block proves to have lied

@@ -17,16 +17,13 @@ import (
 	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
-// Erasure has the changes that erase something, and their consequences.
+// Erasure has the changes that erase something, and their consequences. Call Check before you make the changes.
 type Erasure struct {
 	Changes      []dd.Change // several, if one operation cannot hold all ids
 	Transactions int         // number of transactions whose arguments and answers are erased
 	Values       int         // number of erased row values
 	// Unexecuted is the number of blocks that a full verification cannot execute any more.
 	Unexecuted int
-	// Staying has the rows whose erased value is still at the head of a branch. The value stays
-	// until a call changes or deletes the row there.
-	Staying []ledger.HeldRow
 
 	// Identifying has the values of an erased row, in lower case, that no other row of its table has ever had. Elsewhere says where they stay:
 	// in other rows, in keys, or in texts that cannot be erased.
@@ -209,10 +206,6 @@ func (e *eraser) result(reason dd.Reason) (Erasure, error) {
 		out.Changes = append(out.Changes, dd.Erase{Reason: reason, Values: part})
 	}
 	out.rows = slices.Collect(maps.Values(e.values))
-	var err error
-	if out.Staying, err = e.r.Held(out.rows); err != nil {
-		return out, err
-	}
 	var errs [4]error
 	out.Unexecuted, errs[0] = e.unexecuted()
 	out.Branches, errs[1] = e.unmerged()

@@ -23,11 +23,20 @@ type Options struct {
 	Now       time.Time         // the current time; zero skips the checks for expiry
 	Extends   objectstore.Hash  // a block that the proof must show in the history of its head, or zero
 	Witnesses stamp.Trust       // whose stamps count
+	Accept    Gaps              // the gaps with which a proof is still valid
 }
+
+// Gaps are the reasons for which a signed proof may show what the ledger does not have: the name of an unregistered Branch, a head that
+// is Unpublished, and one that is Unconfirmed, because the directory has since named other signers or an anchor. A proof with a gap
+// fails with AG0604, unless [Options] accept it.
+type Gaps = check.Gaps
+
+// AllGaps accepts every gap, for a caller that only reads what a proof says.
+func AllGaps() Gaps { return Gaps{Branch: check.AnyBranch, Unpublished: true, Unconfirmed: true} }
 
 // Verify verifies a full or short proof, and reports what it proves. ledger is the expected ledger id. If it
 // is nil, Verify uses the id in the file, and the caller must compare the id in the report with one
-// from a trusted source.
+// from a trusted source. It accepts no [Gaps].
 func Verify(data []byte, ledger *objectstore.Hash) (Report, error) {
 	return Judge(data, Options{Ledger: ledger})
 }
@@ -49,7 +58,7 @@ func Judge(data []byte, o Options) (Report, error) {
 // evidence against producers. The proof must be of this ledger.
 func JudgeHere(r *ledger.Ledger, data []byte) (Report, error) { return Options{}.JudgeHere(r, data) }
 
-// JudgeHere is the function [JudgeHere] with Extends and Witnesses. The repository replaces the other options.
+// JudgeHere is the function [JudgeHere] with Extends, Witnesses and Accept. The repository replaces the other options.
 func (o Options) JudgeHere(r *ledger.Ledger, data []byte) (Report, error) {
 	id := r.ID()
 	o.Ledger = &id
@@ -62,6 +71,9 @@ func (o Options) judge(data []byte, counts func(Proven) error) (Report, error) {
 		return Report{}, check.Invalid(err)
 	}
 	if err := cmp.Or(counts(in), in.head.Extends(o.Extends)); err != nil {
+		return Report{}, err
+	}
+	if err := in.head.CheckGaps(o.Accept); err != nil {
 		return Report{}, err
 	}
 	rep := in.report()

@@ -62,7 +62,7 @@ func (c *Client) proof(ctx context.Context, path string, query url.Values) (p Pr
 	if err := c.do(ctx, http.MethodGet, "/proofs/"+path+"?"+query.Encode(), nil, &p.Data); err != nil {
 		return p, err
 	}
-	p.Report, err = proof.Verify(p.Data, &id)
+	p.Report, err = proof.Judge(p.Data, proof.Options{Ledger: &id, Accept: proof.AllGaps()}) // its recipient decides about gaps
 	return p, err
 }
 

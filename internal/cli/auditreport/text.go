@@ -27,7 +27,7 @@ func Verdict(failed error, full bool) string {
 	case failed == nil:
 		return "All signatures, rights and states are valid.\n"
 	case fault.Is(failed, audit.IncompleteCode):
-		return "THE VERIFICATION IS NOT COMPLETE. No error was found, but some blocks could not be checked in full: see NOT PROVEN.\n"
+		return "THE VERIFICATION IS NOT COMPLETE. No error was found, but a part of the ledger could not be checked in full: see NOT PROVEN.\n"
 	}
 	what := "THE LEDGER IS NOT VALID."
 	switch {
@@ -290,6 +290,7 @@ func Skipped(report audit.Report) (lines []string) {
 		{report.Imported, "block", "imported from format 0; their signatures and rows are valid, and the owner vouches for their rights and results"},
 		{report.Shallow, "block", "of which this replica has only the headers; their signatures and rights are valid. To get the rest: aergo fetch --unshallow"},
 		{report.Unjudged, "merge", "whose choice of calls was not checked, because this replica lacks their source blocks; their signatures are valid, and their results may be wrong"},
+		{report.MissingFiles, "file", "whose contents are missing or damaged; their hashes are valid"},
 		{report.Erased, "transaction", "whose arguments were erased"},
 		{report.Unexecuted, "block", "executed again only in part, because arguments or rows were erased; the results of the other calls may be wrong"},
 		{report.WithoutEVM, "block", "not executed again, because this machine lacks the EVM module of their Solidity contracts; their signatures are valid, and their results may be wrong. See: aergo explain AG0446"},

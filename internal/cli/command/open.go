@@ -178,18 +178,18 @@ func (a *Context) Close() error {
 	return err
 }
 
-// ExpectedLedger returns --ledger, or the ledger of the current repository, or nil.
-func (a *Context) ExpectedLedger(c *ucli.Context) (*objectstore.Hash, error) {
-	if h, err := flags.Ledger(c); err != nil || !h.IsZero() {
-		return &h, err
+// KnownLedger returns --ledger, or the ledger of the current repository. A check fails without either, because anybody can make a
+// ledger that has any rows and rights.
+func (a *Context) KnownLedger(c *ucli.Context) (objectstore.Hash, error) {
+	if id, err := flags.Ledger(c); err != nil || !id.IsZero() {
+		return id, err
 	}
 	r, err := a.Open()
-	switch {
-	case err == nil:
-		h := r.Ledger().ID()
-		return &h, nil
-	case fault.ExitStatus(err) == 3 || errors.Is(err, fs.ErrNotExist):
-		return nil, nil
+	if fault.ExitStatus(err) == 3 || errors.Is(err, fs.ErrNotExist) {
+		return objectstore.Hash{}, flags.ErrNeedsLedger
 	}
-	return nil, err
+	if err != nil {
+		return objectstore.Hash{}, err
+	}
+	return r.Ledger().ID(), nil
 }

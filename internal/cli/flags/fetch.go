@@ -27,14 +27,14 @@ func Unpublished() ucli.Flag {
 	return &ucli.BoolFlag{Name: "unpublished", Usage: "accept the unsigned heads of your own bundle that was made without a key"}
 }
 
-// FetchOptions reads the flags of [Fetch]. Without --verify, up to execute transactions are executed again.
-func FetchOptions(c *ucli.Context, execute int) (o repo.FetchOptions, err error) {
+// FetchOptions reads the flags of [Fetch].
+func FetchOptions(c *ucli.Context) (o repo.FetchOptions, err error) {
 	switch how := c.String("verify"); how {
 	case "":
-		o.Execute = execute
 	case "full":
 		o.Execute = math.MaxInt
 	case "state":
+		o.Execute = repo.ExecuteNone
 	case "headers":
 		o.Headers = true
 	default:
@@ -72,3 +72,7 @@ func RefuseFetch(c *ucli.Context, why string) error {
 	}
 	return nil
 }
+
+// ErrNeedsLedger is the error of a check that does not know which ledger to expect.
+var ErrNeedsLedger = fault.New(fault.InvalidArgument, "Ask somebody you trust for the id of the ledger, and add --ledger ID.",
+	"nothing was verified, because anybody can make a ledger, and you have not said which one you mean")

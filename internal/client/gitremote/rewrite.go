@@ -35,6 +35,9 @@ func (t *Target) MirrorAnew(ctx context.Context, added []sync.Head) (removed int
 	if err := t.fetchMissing(ctx); err != nil {
 		return 0, err
 	}
+	if err := t.checkNothingHeld(); err != nil {
+		return 0, err
+	}
 	err = t.commit(ctx, true, func(w *writer) (err error) {
 		if w.base.ledger == w.ledger.ID() {
 			if removed, err = w.carryOver(); err != nil {

@@ -27,6 +27,9 @@ type Target struct {
 	IsCopy bool
 	// Disclose allows to send a ledger with read rules unencrypted.
 	Disclose bool
+	// OnErasure, unless it is nil, is called when a change has rewritten the repository because it carries an erasure. It gets the result
+	// of Rewrite, and whether this replica has also sent readable commits there, which are not rewritten.
+	OnErasure func(removed int, isMirror bool)
 
 	returned map[objectstore.Hash]bool // the requests whose refusals were stored
 }
@@ -219,6 +222,9 @@ func (t *Target) Mirror(ctx context.Context, heads []sync.Head) error {
 
 // update makes one commit, which also has the newest directory.
 func (t *Target) update(ctx context.Context, edit func(*writer) error) error {
+	if err := t.carryErasure(ctx); err != nil {
+		return err
+	}
 	return t.commit(ctx, false, edit)
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/host/tenant"
 	"github.com/aergo-git/aergo-git/internal/testing/ledgertest"
 	"github.com/aergo-git/aergo-git/keys"
+	"github.com/aergo-git/aergo-git/repo"
 )
 
 // openHost opens the folder host, whose encrypted store is the folder host-store.
@@ -50,7 +51,7 @@ func (s shell) checkHost() {
 		r, done, err := h.Use("acme/" + name)
 		check(err)
 		bundle := must(os.Create(s.path(name + ".bundle")))
-		check(r.WriteBundle(s.Context(), bundle, owner, "", nil, true))
+		check(r.WriteBundle(s.Context(), bundle, owner, repo.BundleOptions{}))
 		check(bundle.Close())
 		done()
 		s.ok("clone --verify full " + name + ".bundle " + name)

@@ -306,7 +306,8 @@ func TestWaysAroundAProof(t *testing.T) {
 			guest.ok(guest.claim("main", "receive", sent))
 			key := sure(wire.AppendKey(nil, "coin", "received", home.id, id))
 			for _, c := range sure(change.EraseRow(guest.Ledger(), dd.Reason(1), key)).Changes {
-				guest.ok(guest.Change(ctx, guest.Key, c))
+				guest.refuses("AG0767", "still has its value", guest.Change(ctx, guest.Key, c))
+				guest.ok(guest.Change(ctx, guest.Key, dd.Erase{Reason: dd.Reason(1), Transactions: c.(dd.Erase).Transactions}))
 			}
 			guest.refuses("AG0412", "received", guest.claim("main", "receive", sent))
 			guest.pass(2 * time.Hour)

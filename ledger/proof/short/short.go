@@ -29,6 +29,7 @@ type Options struct {
 	Now       time.Time    // zero skips the check for expiry
 	Extends   object.Hash  // a block that the proof must show in the history of its head, or zero
 	Witnesses stamp.Trust  // whose stamps count
+	Accept    Gaps         // the gaps with which a proof is still valid
 }
 
 // Report has the facts that a proof shows. A consistency proof has neither Row nor Call: it shows only that Head extends Block.
@@ -45,6 +46,10 @@ type (
 	Basis = check.Report
 	// Signers has the Producer, or the Quorum of validators. Unpublished is set if the producer may still undo the head.
 	Signers = check.Signers
+	// Gaps are the reasons for which a signed proof may show what the ledger does not have: the name of an unregistered Branch (* for
+	// any), a head that is Unpublished, and one that is Unconfirmed, because the directory has since named other signers or
+	// an anchor.
+	Gaps = check.Gaps
 	// Notice has the Text of an unusual finding, or of a check that was not possible.
 	Notice = check.Notice
 	// Row has a Contract, Table, Key, Columns and Cells. Cells is nil if the table has no row with the key. Hidden names the
@@ -55,11 +60,14 @@ type (
 )
 
 // Verify verifies a proof of a row, of its absence, of a file's row, of a call, or of consistency. It fails with AG0604 if the file
-// proves nothing. It fails with AG0502, AG0509, AG0511 or AG0513 if the directory has ended the right of its signer, revoked a key, or
-// chosen another history. It is safe for concurrent use.
+// proves nothing, or has a gap that the options do not accept. It fails with AG0502, AG0509, AG0511 or AG0513 if the directory has
+// ended the right of its signer, revoked a key, or chosen another history. It is safe for concurrent use.
 func Verify(data []byte, o Options) (Report, error) {
 	s, err := open(data, o)
 	if err != nil {
+		return Report{}, err
+	}
+	if err := s.CheckGaps(o.Accept); err != nil {
 		return Report{}, err
 	}
 	return Report{s.Report, s.Row, s.Call, s.Stamps(o.Witnesses, openWitness)}, nil

@@ -35,13 +35,18 @@ func vectors(t testing.TB) []vector {
 	return all.Proofs
 }
 
+var allGaps = short.Gaps{Branch: "*", Unpublished: true, Unconfirmed: true}
+
 func TestVectors(t *testing.T) {
 	for _, v := range vectors(t) {
-		r, err := short.Verify(v.file, short.Options{Ledger: &v.Ledger})
+		r, err := short.Verify(v.file, short.Options{Ledger: &v.Ledger, Accept: allGaps})
 		if err != nil || r.Block.ID != v.Block || r.Branch != v.Branch || (r.Call != nil) != (v.Kind == "transaction") || (r.Row != nil && r.Row.Cells != nil) != (v.Kind == "row") {
 			t.Errorf("%s: %+v, %v", v.Name, r, err)
 		}
-		for _, o := range []short.Options{{Ledger: &v.Block}, {Extends: v.Ledger}} {
+		if _, err := short.Verify(v.file, short.Options{Ledger: &v.Ledger}); (err != nil) != (v.Branch == "draft") {
+			t.Errorf("%s without accepted gaps: %v", v.Name, err)
+		}
+		for _, o := range []short.Options{{Ledger: &v.Block, Accept: allGaps}, {Extends: v.Ledger, Accept: allGaps}} {
 			if _, err := short.Verify(v.file, o); !fault.Is(err, fault.InvalidProof) {
 				t.Errorf("%s with %+v: %v", v.Name, o, err)
 			}
@@ -61,7 +66,7 @@ func TestEveryChangedByteIsRejected(t *testing.T) {
 			for bit := range bits {
 				changed := slices.Clone(v.file)
 				changed[i] ^= 1 << bit
-				if _, err := short.Verify(changed, short.Options{}); err == nil {
+				if _, err := short.Verify(changed, short.Options{Accept: allGaps}); err == nil {
 					t.Errorf("%s: bit %d of byte %d can change, after %x", v.Name, bit, i, v.file[max(0, i-12):i])
 				}
 			}
@@ -73,7 +78,7 @@ func TestEveryChangedByteIsRejected(t *testing.T) {
 func FuzzVerify(f *testing.F) {
 	known := map[object.Hash][]short.Report{}
 	for _, v := range vectors(f) {
-		r, err := short.Verify(v.file, short.Options{})
+		r, err := short.Verify(v.file, short.Options{Accept: allGaps})
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -81,7 +86,7 @@ func FuzzVerify(f *testing.F) {
 		f.Add(v.file)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		r, err := short.Verify(data, short.Options{})
+		r, err := short.Verify(data, short.Options{Accept: allGaps})
 		same := func(k short.Report) bool {
 			return (r.Row == nil || reflect.DeepEqual(r.Row, k.Row)) && (r.Call == nil || k.Call != nil && r.Call.ID == k.Call.ID)
 		}

@@ -8,28 +8,42 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/files"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
-	"github.com/aergo-git/aergo-git/internal/base/slicesx"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// WriteBundle writes the part of the ledger that key may read, see repo.Repository.WriteBundle.
-func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, after string, branches []string, files bool) error {
+// BundleOptions narrow a bundle. With the zero value, it has all that the replica shows.
+type BundleOptions struct {
+	Since     string   // a revision that the reader has already, with all its ancestors
+	Branches  []string // names, or patterns such as eu/*; empty means all
+	NoFiles   bool     // leave out the contents of files
+	NoWaiting bool     // leave out the changes that wait for a block
+	NoLocal   bool     // leave out the branches that never leave this replica
+	Shallow   bool     // leave out the transactions of old blocks, if this replica lacks them
+}
+
+// WriteBundle writes a bundle, see repo.Repository.WriteBundle.
+func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Signer, o BundleOptions) error {
+	if err := r.ledger.CheckUnrestricted("copy it"); err != nil {
+		return err
+	}
+	shown, err := r.ledger.Branches() // first, because a server goes on making blocks
+	if err != nil {
+		return err
+	}
 	what, err := r.bundled(key)
 	if err != nil {
 		return err
 	}
-	q := sync.Request{Branches: branches}
-	if err := checkNamed(branches, slicesx.Map(what.Heads, func(h sync.Head) string { return h.Name })); err != nil {
-		return err
-	}
-	if after != "" {
-		id, err := r.ledger.Resolve(after)
+	what.Heads = slices.DeleteFunc(what.Heads, func(h sync.Head) bool { return h.Scratch })
+	q := sync.Request{Branches: o.Branches}
+	if o.Since != "" {
+		id, err := r.ledger.Resolve(o.Since)
 		if err != nil {
 			return err
 		}
@@ -42,8 +56,13 @@ func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Sign
 			q.Directory = append(q.Directory, b.Directory)
 		}
 	}
-	if files {
-		if err := r.checkNoFileElsewhere(); err != nil {
+	what.Heads = sync.Wanted(what.Heads, q)
+	if err := r.checkBundleIsComplete(shown, what.Heads, q.Blocks, o); err != nil {
+		return err
+	}
+	var named []objectstore.Hash
+	if !o.NoFiles {
+		if named, err = r.completeFiles(what.Heads, q.Blocks); err != nil {
 			return err
 		}
 	}
@@ -52,25 +71,12 @@ func (r *Replica) WriteBundle(ctx context.Context, to io.Writer, key crypto.Sign
 	if err := sync.WriteBundle(ctx, buffered, what, q); err != nil {
 		return err
 	}
-	if files {
-		if err := r.writeFiles(ctx, buffered, sync.Wanted(what.Heads, q), q.Blocks); err != nil {
-			return err
-		}
-		if err := r.checkNoFileElsewhere(); err != nil { // a server may have dropped files meanwhile
+	if !o.NoFiles {
+		if err := r.writeFiles(ctx, buffered, named); err != nil {
 			return err
 		}
 	}
 	return buffered.Flush()
-}
-
-// checkNoFileElsewhere refuses a bundle that would lack files which are spread over the peers.
-func (r *Replica) checkNoFileElsewhere() error {
-	names, err := ledger.FilesElsewhere(r.ledger, r.files.Lacks)
-	if err != nil || len(names) == 0 {
-		return err
-	}
-	return fault.New(fault.FileIncomplete, "Make the bundle in a clone that is not a peer, after: aergo fetch --files. To leave out the contents, add --no-files.",
-		"the bundle would lack the contents of files that are spread over the peers: %d", len(names))
 }
 
 // bundled returns what a key may read. Without a key, that is all that the folder has, also the heads that nobody has published.
@@ -144,40 +150,17 @@ func (b bundle) Files(_ context.Context, list []sync.Parts, fn func(objectstore.
 	})
 }
 
-// writeFiles adds the files of some branches to a bundle. known has the blocks that the reader has already.
-func (r *Replica) writeFiles(ctx context.Context, to io.Writer, of []sync.Head, known []objectstore.Hash) error {
-	reader, old := r.filesOfBlocks(headBlocks(of)), r.filesOfBlocks(known)
-	old.rows = map[objectstore.Hash]bool{}
-	names, err := ReferencedFiles(r.ledger)
-	if err != nil {
-		return err
-	}
+// writeFiles adds the contents of some files to a bundle.
+func (r *Replica) writeFiles(ctx context.Context, to io.Writer, names []objectstore.Hash) error {
 	written := map[objectstore.Hash]bool{}
 	return sync.WriteParts(to, func(send func(objectstore.Kind, []byte) error) error {
 		for _, name := range names {
-			may, err := reader.mayRead(name)
-			had, e := old.mayRead(name)
-			if err = errors.Join(err, e, ctx.Err()); err != nil {
-				return err
-			}
-			if !may || had || written[name] {
-				continue
-			}
-			ids, err := r.files.Parts(name)
-			if errors.Is(err, objectstore.ErrNotFound) {
-				continue // this replica does not have it
+			err := r.eachNewPart(ctx, name, written, send)
+			if errors.Is(err, objectstore.ErrNotFound) { // a server has dropped the file meanwhile
+				return missingFilesError(1)
 			}
 			if err != nil {
 				return err
-			}
-			for _, id := range ids {
-				if written[id] {
-					continue
-				}
-				written[id] = true
-				if err := CopyPart(reader, name, id, send); err != nil {
-					return err
-				}
 			}
 		}
 		return nil

@@ -115,7 +115,7 @@ func (r *Replica) CopyOrigin(ctx context.Context, src *ledger.Ledger, block, dir
 	if err := batch.Commit(); err != nil {
 		return did, err
 	}
-	in, err := r.newReceiver(ctx, maxOriginExecuted, func(l *ledger.Ledger) error {
+	in, err := r.newReceiver(ctx, defaultExecuted, func(l *ledger.Ledger) error {
 		return l.LoadAt(dd.OpenAt(l.Store(), src.ID(), directory), block)
 	})
 	if err != nil {

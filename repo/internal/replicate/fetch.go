@@ -32,13 +32,16 @@ type passiveSource interface {
 	CompleteFetch(l *ledger.Ledger) (requests [][]byte, wentBack, err error)
 }
 
+// ExecuteNone is the FetchOptions.Execute of a fetch that executes no transaction again.
+const ExecuteNone = -1
+
 // FetchOptions say what to fetch.
 type FetchOptions struct {
 	Branches []string // names, or patterns such as eu/*; empty means all branches of the source
 	// Execute is the largest number of transactions that are executed again; heavy transactions count as several.
 	// For the rest, Fetch verifies signatures and rights, and that the changes lead to the state of the block. So it does
 	// for a block whose EVM module is not installed (Fetched.WithoutEVM). With math.MaxInt, it fails at such a block (AG0930).
-	// If a host makes the blocks, 0 stands for hostedExecute, because nobody else has checked its results.
+	// 0 stands for defaultExecuted. To execute nothing, use ExecuteNone.
 	Execute  int
 	Progress func(branch string, done, total int) // blocks of a branch
 	// DataProgress is called often, also within a block, with the bytes that were received, and the bytes of changed rows that were checked.

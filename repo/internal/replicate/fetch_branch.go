@@ -24,14 +24,7 @@ import (
 
 // receiveBranches takes the branches of an answer with their blocks.
 func (r *Replica) receiveBranches(ctx context.Context, did *Fetched, next any, from *sync.Reader, o FetchOptions) (err error) {
-	if o.Execute == 0 && o.pusher == "" && from.Live {
-		if hosted, err := r.ledger.Hosted(); err != nil {
-			return err
-		} else if hosted {
-			o.Execute = hostedExecute
-		}
-	}
-	in, err := r.newReceiver(ctx, o.Execute, (*ledger.Ledger).Load)
+	in, err := r.newReceiver(ctx, cmp.Or(o.Execute, defaultExecuted), (*ledger.Ledger).Load)
 	if err != nil {
 		return err
 	}

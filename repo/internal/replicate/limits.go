@@ -1,9 +1,8 @@
 package replicate
 
-// maxOriginExecuted is the maximum number of transactions of an origin that InitPrivate executes
-// again, which takes about ten seconds. If there are more, it checks only states and signatures;
-// verify --full can do the rest later.
-const maxOriginExecuted = 50_000
+// defaultExecuted is how many of the transactions that arrive in one clone, fetch or push are executed again, which takes about ten
+// seconds. Of the others, only states and signatures are checked; verify --full can do the rest later.
+const defaultExecuted = 50_000
 
 // receiveBatch is how many bytes of verified blocks are saved together. A killed fetch has to
 // receive the unsaved blocks again.
@@ -26,13 +25,6 @@ const maxListedChunks = 5_000_000
 
 // maxDrafts is how many branches an account may push that are not registered.
 const maxDrafts = 500
-
-// maxPushExecuted is how many transactions of pushed blocks a server executes again, which takes a
-// few seconds. A server without a key makes no blocks of its own, and executes none.
-const maxPushExecuted = 50_000
-
-// hostedExecute is how many transactions a fetch of a hosted ledger executes again, which takes about ten seconds.
-const hostedExecute = 50_000
 
 // maxFetchAttempts is how often a fetch starts, if other fetches keep storing the same branches before it.
 const maxFetchAttempts = 20

@@ -245,7 +245,10 @@ func (r *Replica) sendPlan(ctx context.Context, to Target, out blockPlan) (sent 
 		}
 	}
 	files, err = r.sendWantedFiles(ctx, to, append(headBlocks(out.heads), out.known.Blocks...))
-	return sent, files, err
+	if err != nil {
+		return sent, files, err
+	}
+	return sent, files, r.checkFilesArrived(ctx, to, out)
 }
 
 // give is Target.Give. It sends the blocks again if the target has got them at the same time in another way, as it may from its peers.

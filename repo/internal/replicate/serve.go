@@ -110,7 +110,7 @@ func (r *Replica) offer() (what sync.Readable, err error) {
 // sharedHeads returns the heads that an account gets.
 func (s Server) sharedHeads(state dd.State, account objectstore.Account) ([]sync.Head, error) {
 	return s.heads(state, func(rec branch.Record) (sync.Head, error) {
-		if rec.Scratch && s.audience != ForBackup {
+		if rec.Scratch {
 			return sync.Head{}, nil
 		}
 		if reads, err := ledger.Reads(state, account, rec); err != nil || !reads {
@@ -460,9 +460,9 @@ func (s Server) Take(key []byte) (sync.Take, error) {
 		return nil, err
 	}
 
-	execute := maxPushExecuted
-	if s.key == nil {
-		execute = 0
+	execute := defaultExecuted
+	if s.key == nil { // it makes no blocks that would build on false results
+		execute = ExecuteNone
 	}
 	return func(ctx context.Context, from *sync.Reader) ([]sync.Verdict, error) {
 		o := FetchOptions{Execute: execute, admitBranch: func(h sync.Head) error { return s.mayPush(account, h) }, pusher: account, pushedTo: producers}

@@ -15,7 +15,7 @@ import (
 // Each method of a Node that can fail counts as a write, unless it is listed here.
 const (
 	reading = `AwaitForwarded BaseOf Begin BucketStatus CallReadOnly CannotProduce CannotSign CannotStore CheckWaitingImports Conflicts ConflictsWhere PeekConflicts Failed
-		MayWriteRows TakesSource MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPushTo PlanWork Present PresentForStatement PullsByRenewing Query Recipients
+		MayWriteRows MissingFiles TakesSource MustPublish Names NextKey Outdated ParsedCall Plain Plan PlanPushTo PlanWork Present PresentForStatement PullsByRenewing Query Recipients
 		Refresh RowsAffected SettledMerge Status Typed ValidatorStatus Verify Waiting OwnWaiting OwnWork Watch WriteSnapshot`
 	// A server runs these for its readers. They may publish a head or reserve keys, but change no row and no branch.
 	serving = "Ask KeyCounter ProveConsistency ProveRow ProveTransaction Readable ReadableByPeer SignFor WithOwnersApprovals WriteBundle"

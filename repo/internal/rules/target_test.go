@@ -136,7 +136,7 @@ func TestAMissingFolderOpensNoOtherLedger(t *testing.T) {
 	defer db.Close()
 
 	wantError(t, "Open", errorOf(repo.Open(north, repo.Options{})), repo.ErrNoLedger)
-	wantError(t, "Detach", errorOf(repo.Detach(north, repo.Options{})), repo.ErrNoLedger)
+	wantError(t, "Detach", repo.Detach(north, true, repo.Options{}), repo.ErrNoLedger)
 	wantError(t, "OpenFolder", errorOf(repo.OpenFolder(north, nil, repo.Options{})), repo.ErrNotFound)
 	wantError(t, "the driver", db.Ping(), repo.ErrNoLedger)
 

@@ -50,7 +50,12 @@ FILE`,
 }
 
 func directoryVerify(a *command.Context, c *ucli.Context) error {
-	ledger, err := a.ExpectedLedger(c)
+	if c.NArg() == 0 { // a missing repository is then the cause
+		if _, err := a.Open(); err != nil {
+			return err
+		}
+	}
+	ledger, err := a.KnownLedger(c)
 	if err != nil {
 		return err
 	}
@@ -60,17 +65,14 @@ func directoryVerify(a *command.Context, c *ucli.Context) error {
 		if err != nil {
 			return err
 		}
-		rep, err = dd.VerifyFile([]byte(data), ledger)
+		rep, err = dd.VerifyFile([]byte(data), &ledger)
 		if err != nil {
 			return err
 		}
 	} else {
-		r, err := a.Open()
-		if err != nil {
-			return err
-		}
-		if *ledger != r.Ledger().ID() {
-			return serving.OtherLedgerError(r, *ledger)
+		r := a.Repo
+		if ledger != r.Ledger().ID() {
+			return serving.OtherLedgerError(r, ledger)
 		}
 		if rep, err = audit.VerifyDirectory(a.Ctx, r.Ledger()); err != nil {
 			return err
@@ -81,10 +83,7 @@ func directoryVerify(a *command.Context, c *ucli.Context) error {
 	if rep.Fork != nil {
 		a.Say("  %s AG0607 %s. The admins have not decided yet which chain is valid.", a.Paint("33", "!"), human.Clean(forkText(a, *rep.Fork)))
 	}
-	if ledger == nil {
-		a.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
-	}
-	return a.Document(jsonview.DirectoryReportOf(rep, ledger != nil))
+	return a.Document(jsonview.DirectoryReportOf(rep))
 }
 
 func directoryExport(a *command.Context, _ *ucli.Context, r *repo.Repository) error {

@@ -54,6 +54,9 @@ func ProofCommand(a *command.Context) *cmdline.Command {
 				Flags: append([]ucli.Flag{
 					&ucli.StringFlag{Name: "ledger", Usage: "the proof must belong to ledger `ID` (default: the ledger of this folder)"},
 					&ucli.StringFlag{Name: "directory", Usage: "use the newer directory in `FILE`, written by aergo dd export"},
+					&ucli.StringFlag{Name: "accept-branch", Usage: "accept a proof of the unregistered branch `NAME`, which any writer can make"},
+					&ucli.BoolFlag{Name: "accept-unpublished", Usage: "accept a block that its producer has not published, and can still undo"},
+					&ucli.BoolFlag{Name: "accept-unconfirmed", Usage: "accept a block that the branch may have dropped at a later takeover or anchor"},
 					&ucli.BoolFlag{Name: "final", Usage: "a quorum of validators must have signed the block"},
 					&ucli.StringFlag{Name: "file", Usage: "the proof must be about the file `F`"},
 					&ucli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the proven part of a file to `FILE`"},
@@ -61,7 +64,10 @@ func ProofCommand(a *command.Context) *cmdline.Command {
 				}, flags.StampTrust()...),
 				Action:    a.Action(proofVerify),
 				Completes: cmdline.Files,
-				Description: `A proof shows the directory (the ledger's record of keys and rights) as of its creation, so it
+				Description: `The command needs the id of the ledger, from --ledger or from the current folder. It refuses a proof
+of an unregistered branch, or of a block that may be undone, unless a flag accepts that.
+
+A proof shows the directory (the ledger's record of keys and rights) as of its creation, so it
 cannot show later changes of rights. Inside a replica, the command also checks that replica's
 directory. Elsewhere, pass a newer export with --directory.`,
 			},
@@ -163,11 +169,11 @@ func proofVerify(a *command.Context, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	ledger, err := a.ExpectedLedger(c)
+	ledger, err := a.KnownLedger(c)
 	if err != nil {
 		return err
 	}
-	checked, err := gateway.CheckProof([]byte(data), func(data []byte) (proof.Report, error) { return judgeProof(a, c, data, ledger) })
+	checked, err := gateway.CheckProof([]byte(data), func(data []byte) (proof.Report, error) { return judgeProof(a, c, data, &ledger) })
 	if err != nil {
 		return err
 	}
@@ -176,11 +182,15 @@ func proofVerify(a *command.Context, c *ucli.Context) error {
 		return fault.New(fault.NotFinal, "Ask for a proof from a branch with a validator set. To trust this one producer, leave --final out.",
 			"the proof is valid, but block %s is not final: it was signed by a single producer, who could also sign a different history", p.Block.Short())
 	}
+	if asksForStamp := c.IsSet("tsa-roots") || c.IsSet("witness-id"); asksForStamp && !anyVerified(p.Stamps) {
+		return fault.New(fault.VerificationIncomplete, "Ask for a proof with such a stamp. To check the proof alone, name no witness.",
+			"the proof is valid, but no witness that you trust has stamped it")
+	}
 	if err := judgeFile(a, c, checked); err != nil {
 		return err
 	}
 	if a.JSON {
-		return a.Emit(jsonview.ProofOf(p, ledger != nil))
+		return a.Emit(jsonview.ProofOf(p))
 	}
 	a.Done("%s", proofText(p))
 	at := "block " + p.Block.Short() + " (number " + strconv.FormatUint(p.Number, 10) + ", " + a.Date(p.Time) + ")"
@@ -224,16 +234,14 @@ func proofVerify(a *command.Context, c *ucli.Context) error {
 			return err
 		}
 	}
-	if ledger == nil {
-		a.Say("  Ask somebody you trust for the ledger id and compare it, or add --ledger ID.")
-	}
 	return nil
 }
 
 // judgeProof verifies a proof. It uses the directory in --directory, or that of the current repository
 // if it has the same ledger.
 func judgeProof(a *command.Context, c *ucli.Context, data []byte, ledger *objectstore.Hash) (proof.Report, error) {
-	o := proof.Options{Ledger: ledger, Now: time.Now()}
+	accepted := proof.Gaps{Branch: c.String("accept-branch"), Unpublished: c.Bool("accept-unpublished"), Unconfirmed: c.Bool("accept-unconfirmed")}
+	o := proof.Options{Ledger: ledger, Now: time.Now(), Accept: accepted}
 	var err error
 	if o.Witnesses, err = flags.Trust(c, a.ReadText); err != nil {
 		return proof.Report{}, err
@@ -251,7 +259,7 @@ func judgeProof(a *command.Context, c *ucli.Context, data []byte, ledger *object
 		o.Directory = []byte(text)
 		return proof.Judge(data, o)
 	}
-	if r := a.Repo; r != nil && ledger != nil && r.Ledger().ID() == *ledger {
+	if r := a.Repo; r != nil && r.Ledger().ID() == *ledger {
 		return o.JudgeHere(r.Ledger(), data)
 	}
 	return proof.Judge(data, o)
@@ -265,7 +273,7 @@ func earlierBlock(a *command.Context, given string, ledger *objectstore.Hash) (o
 	var earlier proof.Report
 	text, err := a.ReadText(given, linking.MaxProofFile)
 	if err == nil {
-		earlier, err = proof.Verify([]byte(text), ledger)
+		earlier, err = proof.Judge([]byte(text), proof.Options{Ledger: ledger, Accept: proof.AllGaps()}) // only the id of its block counts
 	}
 	if err != nil {
 		return objectstore.Hash{}, fault.New(fault.InvalidFlagValue, "", "--extends takes all 64 digits of a block's id, or a proof file: %w", err)

@@ -26,7 +26,7 @@ func VerifyCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "verify", Usage: "verify the whole ledger", Category: "trust",
 		Flags: append([]ucli.Flag{
-			&ucli.BoolFlag{Name: "full", Usage: "execute every transaction again"},
+			&ucli.BoolFlag{Name: "full", Usage: "execute every transaction again, and read the contents of all files"},
 			&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"},
 			&ucli.StringFlag{Name: "report", Usage: "write a signed report to `FILE`: .html, .xlsx or text"},
 			&ucli.StringFlag{Name: "since", Usage: "begin the report after revision `REV`, or at a time: yesterday, 2026-11-01"},
@@ -51,8 +51,10 @@ A report in FILE.html or FILE.xlsx covers a period of one branch, with old and n
 --check recomputes it in any clone. Any other name gives a text about the whole replica.
 
 aergo verify exits with status 6 on failure. With --full, the status is 1 if no error was found but
-some blocks could not be fully checked, because data was erased or the replica lacks old
-transactions. For a regular check, --accept-erased and --accept-archived make that a success.`,
+the check is incomplete, because data was erased, or the replica lacks old transactions or the
+contents of files. For a regular check, --accept-erased, --accept-archived and --accept-missing-files
+make that a success. The status is also 1 if you name witnesses, and none of them has stamped the
+history.`,
 	}
 }
 
@@ -76,12 +78,12 @@ func runVerify(a *command.Context, c *ucli.Context) error {
 		verifyUnopened(a, c.String("report"), err)
 		return err
 	}
-	expected, err := a.ExpectedLedger(c)
+	expected, err := a.KnownLedger(c)
 	if err != nil {
 		return err
 	}
-	if *expected != r.Ledger().ID() {
-		return serving.OtherLedgerError(r, *expected)
+	if expected != r.Ledger().ID() {
+		return serving.OtherLedgerError(r, expected)
 	}
 	var out *signedReport
 	if file := c.String("report"); file != "" { // open the report before the long verification, because this can fail or ask for a passphrase
@@ -110,6 +112,10 @@ func runVerify(a *command.Context, c *ucli.Context) error {
 	verdict, accepted := failed, audit.Accepted{} // the signed report says what is unproven, even if the user accepts that
 	if c.Bool("full") && (failed == nil || fault.Is(failed, audit.IncompleteCode)) {
 		accepted, failed = places.AcceptGaps(a, c, r.Ledger(), report)
+	}
+	if failed == nil && !stamps.Trust.Nobody() && !anyVerified(stamps.Findings) {
+		failed = fault.New(audit.IncompleteCode, "To see the stamps: aergo stamp list. To check the ledger alone, name no witness.",
+			"the verification is not complete: no witness that you trust has stamped this history")
 	}
 	if out != nil && a.Ctx.Err() == nil {
 		err = out.write(out.content(a.Ctx, r.Ledger(), auditreport.Verification{
@@ -150,7 +156,7 @@ func runVerify(a *command.Context, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(elsewhere) > 0 {
+	if len(elsewhere) > 0 && !c.Bool("full") {
 		a.Say("  The contents of %s are not in this replica. To check the copies of the peers: aergo peers copies", human.Plural(len(elsewhere), "file"))
 	}
 	places.SayAcceptedGaps(a, accepted)
@@ -175,7 +181,8 @@ func runVerify(a *command.Context, c *ucli.Context) error {
 
 // checkGapFlags fails for a flag of GapFlags without --full.
 func checkGapFlags(c *ucli.Context) error {
-	if !c.Bool("full") && (c.Bool("accept-erased") || c.Bool("accept-archived")) {
+	acceptsGaps := c.Bool("accept-erased") || c.Bool("accept-archived") || c.Bool("accept-missing-files")
+	if acceptsGaps && !c.Bool("full") {
 		return fault.New(fault.InvalidArgument, "Add --full.", "only a full verification has gaps to accept")
 	}
 	return nil

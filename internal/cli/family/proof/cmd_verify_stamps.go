@@ -95,8 +95,6 @@ func sayCheckedStamps(a *command.Context, check witness.Check) {
 	}
 	if check.Outside > 0 {
 		a.Say("  The history agrees with %s from outside the ledger.", human.Plural(check.Outside, "stamp"))
-	} else if len(newest) == 0 && !check.Trust.Nobody() {
-		a.Say("  No witness that you trust has stamped this history.")
 	}
 	if unverified > 0 {
 		a.Say("  NOT verified: %s. --tsa-roots and --witness-id name the witnesses that you trust. For details: aergo stamp list", human.Plural(unverified, "stamp"))
@@ -107,4 +105,8 @@ func sayCheckedStamps(a *command.Context, check witness.Check) {
 	if check.Ignored > 0 {
 		a.Say("  Ignored: %s without a stamp of this history.", human.Plural(check.Ignored, "row"))
 	}
+}
+
+func anyVerified(stamps []stamp.Finding) bool {
+	return slices.ContainsFunc(stamps, func(f stamp.Finding) bool { return f.Verified })
 }

@@ -21,7 +21,7 @@ type hostVerificationJSON struct {
 
 // verifyHost is aergo verify in the folder of a host.
 func verifyHost(a *command.Context, c *ucli.Context, f tenant.Folder) error {
-	if err := serving.RefuseOtherFlags(c, "it applies to one ledger, so run the command in the folder OWNER/NAME", "full", "accept-erased", "accept-archived"); err != nil {
+	if err := serving.RefuseOtherFlags(c, "it applies to one ledger, so run the command in the folder OWNER/NAME", "full", "accept-erased", "accept-archived", "accept-missing-files"); err != nil {
 		return err
 	}
 	if err := checkGapFlags(c); err != nil {

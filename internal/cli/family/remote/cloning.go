@@ -37,7 +37,7 @@ func clone(a *command.Context, c *ucli.Context) error {
 		}
 		return cloneStore(a, c)
 	}
-	o, err := flags.FetchOptions(c, client.ExecutedByClone)
+	o, err := flags.FetchOptions(c)
 	if err != nil {
 		return err
 	}
@@ -149,8 +149,7 @@ func clone(a *command.Context, c *ucli.Context) error {
 	if c.IsSet("at") {
 		b, err := r.SwitchAt(c.String("at"), key)
 		if err != nil {
-			a.Note("The clone in %s has the newest rows, not those of the revision.", given)
-			return err
+			return fmt.Errorf("the clone in %s has the newest rows, not those of the revision: %w", given, err)
 		}
 		a.Say("The current branch is %s, which begins at block %s.", b.Name, b.Head.Short())
 	}

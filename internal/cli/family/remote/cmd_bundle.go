@@ -19,7 +19,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/serving"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
-	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -34,15 +33,22 @@ func BundleCommand(a *command.Context) *cmdline.Command {
 					&ucli.StringFlag{Name: "since", Usage: "leave out block `REV` and all before it"},
 					&ucli.StringSliceFlag{Name: "branch", Aliases: []string{"b"}, Usage: "only branch `B`, or all under eu/*"},
 					&ucli.BoolFlag{Name: "no-files", Usage: "leave out the contents of files"},
+					&ucli.BoolFlag{Name: "no-waiting", Usage: "leave out the changes that wait for a block"},
+					&ucli.BoolFlag{Name: "no-local", Usage: "leave out scratch and local-only branches, which never leave this replica"},
+					&ucli.BoolFlag{Name: "shallow", Usage: "leave out the transactions of old blocks that this replica lacks"},
+					&ucli.BoolFlag{Name: "accept-omitted", Usage: "for a host: succeed although its folder or its hooks have files that no backup takes"},
 					places.NoKeyFlag(),
 				}, flags.Encrypt()...),
 				Rights: func(c *ucli.Context) forward.Rights {
 					file := c.Args().First()
 					return forward.Rights{Files: map[string]forward.Access{file: forward.Write, file + places.PartialSuffix: forward.Write}}
 				},
-				Description: `A bundle is a ledger in one file. It contains what your key may read, but no keys, local tokens,
-hooks or settings. FILE - means standard output, and s3://BUCKET/NAME.bundle a bucket. If the key is
-lost, the bundle has all branches. To restore a bundle: aergo clone FILE DIR
+				Description: `A bundle is a ledger in one file. It has all branches, blocks and files, but no keys, local tokens,
+hooks or settings. If it would lack anything that this replica shows, the command fails, and names
+the flag that leaves it out.
+
+FILE - means standard output, and s3://BUCKET/NAME.bundle a bucket. If the key is lost, the command
+uses none. To restore a bundle: aergo clone FILE DIR
 
 With --encrypt or --recipient, the bundle is an age file. aergo clone, fetch and bundle verify decrypt
 it with your key, or with the key that --decrypt-with names.
@@ -54,8 +60,9 @@ ledgers, and also its keys, tokens, invitations, approvals, hooks and settings.`
 				Name: "verify", Usage: "verify a whole ledger in a file, without keeping it", ArgsUsage: "FILE", Action: a.Action(bundleVerify),
 				Flags:       append([]ucli.Flag{&ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}, flags.Unpublished(), flags.DecryptWith()}, places.GapFlags()...),
 				RunsLocally: cmdline.Always,
-				Description: `Replays every transaction in a bundle (a ledger in one file). A bundle made with --since lacks the
-older blocks; verify it with aergo fetch FILE. In the backup of a host, it checks every ledger.`,
+				Description: `Replays every transaction in a bundle (a ledger in one file), and checks the contents of its files.
+A bundle made with --since lacks the older blocks; verify it with aergo fetch FILE. In the backup of
+a host, it checks every ledger.`,
 			},
 		},
 	}
@@ -68,25 +75,26 @@ func bundleExistsError(given string) error {
 }
 
 func bundleCreate(a *command.Context, c *ucli.Context, r *repo.Repository) error {
+	if err := serving.RefuseFlags(c, "it applies only to the backup of a host", "accept-omitted"); err != nil {
+		return err
+	}
 	key, err := places.BundleKey(a, c)
 	if err != nil {
 		return err
 	}
-	recipients, err := places.BundleRecipients(a, c, r, c.Args().First())
+	recipients, err := places.BundleRecipients(a, c, r)
 	if err != nil {
 		return err
 	}
-	bundle := places.Encrypting(func(to io.Writer) error {
-		return r.WriteBundle(a.Ctx, to, key, c.String("since"), c.StringSlice("branch"), !c.Bool("no-files"))
-	}, recipients)
+	o := repo.BundleOptions{
+		Since: c.String("since"), Branches: c.StringSlice("branch"),
+		NoFiles: c.Bool("no-files"), NoWaiting: c.Bool("no-waiting"), NoLocal: c.Bool("no-local"), Shallow: c.Bool("shallow"),
+	}
+	bundle := places.Encrypting(func(to io.Writer) error { return r.WriteBundle(a.Ctx, to, key, o) }, recipients)
 	var out places.CountingWriter
 	write := func(to io.Writer) error {
 		out.To = to
 		return bundle(&out)
-	}
-	omitted := omissions{of: "the bundle", files: !c.Bool("no-files"), oldBlocks: !c.IsSet("since"), localOnly: !c.IsSet("branch")}
-	if err := omitted.note(a, r); err != nil {
-		return err
 	}
 	if c.Args().First() == "-" {
 		if a.OutTerminal {
@@ -107,9 +115,6 @@ func bundleCreate(a *command.Context, c *ucli.Context, r *repo.Repository) error
 	places.SayEncrypted(a, recipients)
 	if places.Hosted(a) {
 		a.Say("  It has what this clone has fetched. The host may have newer changes: aergo fetch")
-	}
-	if n := len(places.KeptIn(r)); n > 0 {
-		a.Say("  A bundle has blocks only. To send the %s of this replica, too: aergo request -o FILE", human.Plural(n, "request"))
 	}
 	if err := a.Document(map[string]any{"file": c.Args().First(), "bytes": out.Bytes}); err != nil {
 		return err
@@ -163,6 +168,7 @@ func bundleVerify(a *command.Context, c *ucli.Context) error {
 		return err
 	}
 	defer r.Close()
+	did.MissingFiles = did.NoFiles
 	accepted, incomplete := places.AcceptGaps(a, c, r.Ledger(), did.Report)
 	if err := a.Document(bundleJSON{jsonview.FetchedOf(r.Ledger().ID(), did), places.AcceptedOf(accepted)}); err != nil {
 		return err
@@ -176,43 +182,4 @@ func bundleVerify(a *command.Context, c *ucli.Context) error {
 	}
 	a.Done("The bundle has ledger %s: %s, %s re-executed.  id %s", r.Ledger().ID().Short(), human.Plural(did.Blocks, "block"), human.Plural(did.Executed, "transaction"), jsonview.ID(r.Ledger().ID()))
 	return nil
-}
-
-// omissions say about which parts of a ledger its user wants to know if a copy lacks them.
-type omissions struct {
-	of                          string // the copy
-	files, oldBlocks, localOnly bool
-}
-
-// note names what this replica cannot give to the copy.
-func (o omissions) note(a *command.Context, r *repo.Repository) error {
-	wanted, err := r.Ledger().WantedFiles()
-	if err != nil {
-		return err
-	}
-	elsewhere, err := ledger.FilesElsewhere(r.Ledger(), r.Files().Lacks)
-	if err != nil {
-		return err
-	}
-	if lacking := max(len(wanted), len(elsewhere)); lacking > 0 && o.files {
-		a.Note("This replica lacks the contents of %s, so %s omits them. To get them first: aergo fetch --files", human.Plural(lacking, "file"), o.of)
-	}
-	isPartial, err := r.Ledger().Partial()
-	if err != nil {
-		return err
-	}
-	if isPartial && o.oldBlocks {
-		a.Note("This replica has only the headers of old blocks, and so has %s. To see which: aergo status", o.of)
-	}
-	if isPartial && o.oldBlocks && o.files {
-		a.Note("Unless aergo archive has run in this very replica, it also lacks earlier versions of files. No archive has them, so back them up where they are.")
-	}
-
-	branches, err := r.Ledger().Branches()
-	for _, b := range branches {
-		if b.LocalOnly && o.localOnly { // no other replica would accept it
-			a.Note("Branch %s is local-only, so %s omits it. To back it up, copy this folder.", b.Name, o.of)
-		}
-	}
-	return err
 }

@@ -38,7 +38,7 @@ If SOURCE is the backup of a host, or - for one on standard input, DIR becomes t
 You need not trust the source: aergo clone verifies every signature, permission and state. It also
 executes the oldest transactions again, and reports how many: up to 50,000 small ones, or fewer large
 ones, such as those that import about 35,000 rows. --verify full executes all, and --verify state
-none unless a host makes the blocks.
+none. Each later fetch or pull checks its blocks in the same way.
 
 With --at, the current branch is a new one that begins at a block, tag or time. The other branches
 keep their newer blocks.

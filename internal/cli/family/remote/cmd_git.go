@@ -23,12 +23,13 @@ import (
 
 func GitCommand(a *command.Context) *cmdline.Command {
 	ledger := &ucli.StringFlag{Name: "ledger", Usage: "the ledger must have the id `ID`"}
+	noFiles := &ucli.BoolFlag{Name: "no-files", Usage: "succeed although the ledger has files, whose contents no commit has"}
 	return &cmdline.Command{
 		Name: "git", Usage: "read the ledger with Git, editors and code hosts", Category: "trust",
 		Subcommands: []*cmdline.Command{
 			{
 				Name: "export", Usage: "export the ledger to a bare Git repository, or update an export", ArgsUsage: "DIR", Action: a.Action(gitExport),
-				Flags: []ucli.Flag{discloseFlag()},
+				Flags: []ucli.Flag{discloseFlag(), noFiles},
 				Rights: func(c *ucli.Context) forward.Rights {
 					return forward.Rights{TextNamespace: sign.GitNamespace, Trees: map[string]forward.Access{c.Args().First(): forward.Everything}}
 				},
@@ -40,7 +41,7 @@ and aergo clone and aergo push take it as a remote. It has no contents of files,
 			{
 				Name: "push", Usage: "push the ledger to a Git host as readable commits", ArgsUsage: "REMOTE", Action: a.Action(gitPush), Flags: []ucli.Flag{
 					&ucli.BoolFlag{Name: "force", Usage: "delete the branches and tags on the Git host that are not from this ledger"},
-					discloseFlag(),
+					discloseFlag(), noFiles,
 				},
 				Rights: func(*ucli.Context) forward.Rights {
 					return forward.Rights{TextNamespace: sign.GitNamespace, RunsGit: true}
@@ -55,7 +56,7 @@ After aergo erase, old commits remain there until you push with --force.`,
 				Name: "verify", Usage: "verify a git clone of a ledger, using only the ledger's id", ArgsUsage: "CLONE", Flags: []ucli.Flag{ledger}, Action: a.Action(gitVerify),
 				RunsLocally: cmdline.Always,
 				Description: `CLONE is a Git clone of an exported ledger. The command verifies its blocks as aergo clone does,
-regenerates their commits, and compares every file, message and author.`,
+regenerates their commits, and compares every file, message and author. It needs --ledger.`,
 			},
 			{
 				Name: "import", Usage: "make a ledger from a git clone", ArgsUsage: "CLONE [DIR]", Flags: append(flags.Fetch(), ledger), Action: func(c *ucli.Context) error { return clone(a, c) },
@@ -92,6 +93,9 @@ func gitVerify(a *command.Context, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
+	if id.IsZero() {
+		return flags.ErrNeedsLedger
+	}
 	from, err := gitbridge.OpenClone(a.Ctx, a.Path(c.Args().First()))
 	if err != nil {
 		return err
@@ -121,9 +125,6 @@ func gitVerify(a *command.Context, c *ucli.Context) error {
 		return err
 	}
 	a.Done("Every commit matches its block: %s, %s; all signatures and rights are valid.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"), jsonview.ID(r.Ledger().ID()))
-	if id.IsZero() {
-		a.Say("  Ask somebody you trust for the id of the ledger, and compare it.")
-	}
 	return a.Document(jsonview.FetchedOf(r.Ledger().ID(), did))
 }
 

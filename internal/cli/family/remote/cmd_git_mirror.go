@@ -19,6 +19,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/client/gitremote"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/web/gitbridge"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -37,6 +38,7 @@ func mirrorData(a *command.Context, to *gitremote.Target, m gitbridge.Mirror) er
 		return err
 	}
 	if !m.Anew {
+		to.OnErasure = func(removed int, _ bool) { sayRemovedRequests(a, removed) }
 		return to.Mirror(a.Ctx, m.Heads)
 	}
 	removed, err := to.MirrorAnew(a.Ctx, m.Heads)
@@ -48,20 +50,21 @@ func mirrorData(a *command.Context, to *gitremote.Target, m gitbridge.Mirror) er
 
 // sayNotMirrored names what a mirror omits.
 func sayNotMirrored(a *command.Context, r *repo.Repository, m gitbridge.Mirror) error {
-	named, err := r.Ledger().Files()
+	named, err := ledger.LiveFiles(r.Ledger())
 	if err != nil {
 		return err
 	}
 	for _, name := range m.Omitted {
 		a.Note("Branch %s is not registered, so it was not sent.", human.Clean(name))
 	}
-	if len(named) > 0 {
-		a.Note("The contents of %s were not sent.", human.Plural(len(named), "file"))
+	if len(m.Omitted) > 0 {
+		a.Note("  To send a branch too, for all readers of the repository: aergo push ADDRESS BRANCH")
 	}
-	if len(m.Omitted)+len(named) > 0 {
-		a.Note("  To send them too, for all readers of the repository: aergo push ADDRESS [BRANCH]")
+	if len(named) > 0 && !a.Flags.Bool("no-files") {
+		a.LeftUndone("Readable commits have no contents of files, so the repository lacks %s. To ask for the commits alone, add --no-files. "+
+			"To send the contents, for all readers of the repository: aergo push ADDRESS", human.Plural(len(named), "file"))
 	}
-	return omissions{of: "the mirror", localOnly: true}.note(a, r)
+	return nil
 }
 
 func gitPush(a *command.Context, c *ucli.Context) (err error) {

@@ -47,7 +47,7 @@ func fetched(a *command.Context, c *ucli.Context, then func(repo.Source, repo.Fe
 	if err != nil {
 		return did, err
 	}
-	o, err := flags.FetchOptions(c, 0)
+	o, err := flags.FetchOptions(c)
 	if err != nil {
 		return did, err
 	}

@@ -24,7 +24,7 @@ func gitPushFlags() []ucli.Flag {
 	return []ucli.Flag{
 		&ucli.BoolFlag{Name: "encrypt", Usage: "in a Git repository: encrypt the ledger with age, for your key"},
 		&ucli.StringSliceFlag{Name: "recipient", Usage: "in a Git repository: encrypt also for `KEY`: a name, a .pub file, ssh-ed25519 … or age1…; may be repeated"},
-		&ucli.BoolFlag{Name: "rewrite", Usage: "in a Git repository: replace the ledger's old commits, to remove erased values or recipients"},
+		&ucli.BoolFlag{Name: "rewrite", Usage: "in a Git repository: replace the ledger's old commits, as a push after an erasure does, or to remove recipients"},
 		discloseFlag(),
 		flags.DecryptWith(),
 	}
@@ -87,6 +87,12 @@ func push(a *command.Context, clone client.Clone, o client.Options) (did client.
 		return did, false, err
 	}
 
+	to.OnErasure = func(removed int, isMirror bool) {
+		sayRewritten(a, to, removed)
+		if isMirror {
+			a.LeftUndone("The readable commits there may still have erased data. To replace them: aergo git push --force %s", human.ShellWord(human.Clean(to.String())))
+		}
+	}
 	isRewritten, err := rewriteGit(a, to)
 	if err != nil {
 		return did, false, err
@@ -159,10 +165,14 @@ func rewriteGit(a *command.Context, to *gitremote.Target) (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	sayRewritten(a, to, removed)
+	return true, nil
+}
+
+func sayRewritten(a *command.Context, to *gitremote.Target, removed int) {
 	a.Done("The ledger in %s is rewritten.", human.Clean(to.String()))
 	a.Say("  Ask the Git host to delete unreachable commits. In a repository of your own: git gc --prune=now")
 	sayRemovedRequests(a, removed)
-	return true, nil
 }
 
 func sayRemovedRequests(a *command.Context, removed int) {
@@ -189,7 +199,14 @@ func sayBegun(a *command.Context, to *gitremote.Target, begun gitremote.Begun, i
 	if len(begun.Sent) == 0 {
 		return nil
 	}
-	return omissions{of: "the Git repository", files: true, oldBlocks: true, localOnly: true}.note(a, a.Repo)
+	isPartial, err := a.Repo.Ledger().Partial()
+	if err != nil {
+		return err
+	}
+	if isPartial {
+		a.LeftUndone("The Git repository has only the headers of old blocks, as this replica does. Run aergo fetch --unshallow SOURCE, and then: aergo push --rewrite")
+	}
+	return places.CheckCopyHasFiles(a, "The Git repository")
 }
 
 // planGitPush is repo.Repository.PlanPushTo for a Git repository, which may have no ledger yet.
@@ -202,7 +219,11 @@ func planGitPush(a *command.Context, to *gitremote.Target, key crypto.Signer, co
 		return plan, err
 	}
 	if !isNew {
-		if a.Flags.Bool("rewrite") {
+		carriesErasure, err := to.LacksErasure(a.Ctx)
+		if err != nil {
+			return plan, err
+		}
+		if carriesErasure || a.Flags.Bool("rewrite") {
 			a.Say("  The old commits of the ledger would be replaced.")
 		}
 		if names, err = orUnnamed(a, to, names); err != nil {

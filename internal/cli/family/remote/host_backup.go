@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	ucli "github.com/urfave/cli/v2"
@@ -47,7 +48,7 @@ func backupOf(report backup.Report) backupJSON {
 
 // backUpHost is aergo bundle create in the folder of a host.
 func backUpHost(a *command.Context, c *ucli.Context, f tenant.Folder) error {
-	if err := serving.RefuseOtherFlags(c, "the backup of a host is always complete", "encrypt", "recipient", "no-key"); err != nil {
+	if err := serving.RefuseOtherFlags(c, "the backup of a host is always complete", "encrypt", "recipient", "no-key", "accept-omitted"); err != nil {
 		return err
 	}
 	if err := backup.CheckHost(f); err != nil {
@@ -72,14 +73,15 @@ func backUpHost(a *command.Context, c *ucli.Context, f tenant.Folder) error {
 	j := backupOf(report)
 	j.File, j.Bytes = given, size
 	j.Omitted = slices.DeleteFunc(j.Omitted, func(file string) bool { return isOutput(a, file, given) })
-	for _, file := range j.Omitted {
-		a.Note("Not in the backup: %s", human.Clean(file))
+	if len(j.Omitted) > 0 && !c.Bool("accept-omitted") {
+		a.LeftUndone("The backup has all the rest, but not these files: %s. Move them into .aergo, or back them up yourself and add --accept-omitted.",
+			human.Clean(strings.Join(j.Omitted, ", ")))
 	}
 	warnOfUnpublished(a, report.Ledgers)
 	incomplete := serving.FailedLedgers(j.Ledgers, "could not be backed up in full, and the backup has all the rest")
 	if given == "-" {
 		if recipients == nil {
-			a.Note("%s", secretsWarning)
+			a.Warn("%s", secretsWarning)
 		}
 		return incomplete
 	}

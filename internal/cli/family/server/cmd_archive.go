@@ -18,15 +18,17 @@ import (
 func ArchiveCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "archive", Usage: "move the history before a block to a bundle, and free its space", ArgsUsage: "REV FILE", Category: "history",
-		Flags:  append([]ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}, places.NoKeyFlag(), flags.DecryptWith()}, flags.Encrypt()...),
+		Flags:  append([]ucli.Flag{&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be moved, and change nothing"}, &ucli.BoolFlag{Name: "no-files", Usage: "leave the contents of files out of the archive"}, places.NoKeyFlag(), flags.DecryptWith()}, flags.Encrypt()...),
 		Action: a.InRepo(runArchive),
 		Rights: func(c *ucli.Context) forward.Rights {
 			return forward.Rights{Decrypts: true, Files: map[string]forward.Access{c.Args().Get(1): forward.Write}}
 		},
 		Description: `Writes a bundle to FILE or to s3://BUCKET/NAME.bundle, and verifies it in a temporary clone. Only
 then it deletes the transactions and changes of the blocks before REV, which is a block, tag or time.
-Headers, files, and all blocks since the oldest branch began stay. After an interruption, run
-it again. To bring the blocks back: aergo fetch --unshallow FILE`,
+Headers, files, and all blocks since the oldest branch began stay; the archive has a copy of the
+files. After an interruption, run it again.
+
+To bring the blocks back: aergo fetch --unshallow FILE`,
 	}
 }
 
@@ -44,7 +46,7 @@ func runArchive(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	recipients, err := places.BundleRecipients(a, c, r, c.Args().Get(1))
+	recipients, err := places.BundleRecipients(a, c, r)
 	if err != nil {
 		return err
 	}
@@ -58,7 +60,7 @@ func runArchive(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	} else if key, err = places.BundleKey(a, c); err != nil {
 		return err
 	}
-	did, err := r.Archive(a.Ctx, key, c.Args().First(), to)
+	did, err := r.Archive(a.Ctx, key, c.Args().First(), to, !c.Bool("no-files"))
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,7 @@ func EraseCommand(a *command.Context) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.StringFlag{Name: "reason", Usage: "`WHY`: " + strings.Join(dd.Reasons, ", ")},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "only show what would be erased"},
+			&ucli.BoolFlag{Name: "accept-copies", Usage: "erase a row although other rows, keys, statements or messages repeat a value that identifies it"},
 		},
 		Action:       a.InRepo(runErase),
 		TakesMessage: true, Requestable: true,
@@ -48,9 +49,9 @@ table names. It also erases the arguments and results of calls that wrote the ro
 value which identifies it. If the key was reused, all rows that had it on the current branch are
 erased. An unrelated row that another branch has inserted under the key stays.
 
-Primary keys and messages always remain. A row's current values remain until a call changes or
-deletes the row; aergo status lists such rows. aergo erase lists what remains, with the branches
-here and on the origin that still have it, and aergo grep searches for it.
+The command fails, and erases nothing, while the data is still in use: on a branch here or on the
+origin, in a waiting change, an open merge or a working copy. So change or delete the row first.
+Primary keys and messages always remain, and aergo grep searches for what is left.
 
 The command fetches first, and the producer refuses it if the row has changed since.`,
 	}
@@ -59,14 +60,11 @@ The command fetches first, and the producer refuses it if the row has changed si
 type eraseJSON struct {
 	Transactions int              `json:"transactions"`
 	Values       int              `json:"values"`
-	Unexecuted   int              `json:"unexecuted"`              // blocks that verify --full can no longer execute again
-	Staying      []string         `json:"staying"`                 // rows whose value the head of a branch still has
-	Elsewhere    []jsonview.Found `json:"elsewhere"`               // other places with a value that identifies the row
-	Branches     []string         `json:"branches"`                // that differ from main in an erased transaction
-	Tags         []string         `json:"tags"`                    // whose state has an erased value
-	Spared       []string         `json:"spared,omitempty"`        // transactions by which other branches gave the key to an unrelated row
-	Unread       int              `json:"unread_blocks,omitempty"` // archived blocks whose calls and values are not erased
-	holders
+	Unexecuted   int              `json:"unexecuted"`       // blocks that verify --full can no longer execute again
+	Elsewhere    []jsonview.Found `json:"elsewhere"`        // other places with a value that identifies the row
+	Branches     []string         `json:"branches"`         // that differ from main in an erased transaction
+	Tags         []string         `json:"tags"`             // whose state has an erased value
+	Spared       []string         `json:"spared,omitempty"` // transactions by which other branches gave the key to an unrelated row
 	remnants
 }
 
@@ -92,11 +90,8 @@ func runErase(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		return err
 	}
 	elsewhere := jsonview.Places(r.Ledger(), e.Elsewhere)
-	held, err := holdersOf(a, r, e, fetched)
-	if err != nil {
-		return err
-	}
-	if err := tellErasure(a, r, e, held, elsewhere); err != nil {
+	tellErasure(a, e, elsewhere)
+	if err := checkErasable(a, r, e, fetched); err != nil {
 		return err
 	}
 	if !c.Bool("dry-run") {
@@ -124,7 +119,7 @@ func runErase(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return a.Document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, heldTexts(e.Staying), elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), e.Unread, held, left})
+	return a.Document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), left})
 }
 
 func fetchBeforeErasure(a *command.Context, c *ucli.Context, r *repo.Repository) (fetched bool, err error) {
@@ -176,9 +171,9 @@ func eraseShellHistory(a *command.Context, values []string) error {
 }
 
 // tellErasure prints what will be erased, what stays, and which checks become impossible.
-func tellErasure(a *command.Context, r *repo.Repository, e change.Erasure, held holders, elsewhere []jsonview.Found) error {
+func tellErasure(a *command.Context, e change.Erasure, elsewhere []jsonview.Found) {
 	if a.JSON {
-		return nil
+		return
 	}
 	a.Say("To be erased: the arguments and results of %s, and %s in rows.", human.Plural(e.Transactions, "transaction"), human.Plural(e.Values, "value"))
 	if e.Rows > 1 {
@@ -187,17 +182,10 @@ func tellErasure(a *command.Context, r *repo.Repository, e change.Erasure, held 
 	for _, tx := range e.Spared {
 		a.Say("Another branch has given this key to an unrelated row, which stays. To see it: aergo show %s", tx.Short())
 	}
-	if e.Unread > 0 {
-		a.Say("NOT erased, also in replicas with the full history: the calls and older values in %s.", human.Plural(e.Unread, "archived block"))
-	}
 	if e.Unexecuted > 0 {
 		a.Say("aergo verify --full will execute %s only in part, and exit with status 1 unless you add --accept-erased.", human.Plural(e.Unexecuted, "block"))
 		a.Say("A call that changed an erased value can no longer be reverted.")
 	}
-	for _, text := range heldTexts(e.Staying) {
-		a.Say("%s is not erased until a call changes or deletes the row on each branch.", text)
-	}
-	sayHolders(a, r, held)
 	if len(elsewhere) > 0 {
 		a.Say("A value that identifies the row stays in %s. Erase other rows by their own keys; keys, statements, sources and messages cannot be erased:", human.Plural(len(elsewhere), "other place"))
 		shown, left := render.Truncate(&a.Printer, false, elsewhere, func(jsonview.Found) bool { return false })
@@ -211,12 +199,6 @@ func tellErasure(a *command.Context, r *repo.Repository, e change.Erasure, held 
 		a.Say("Once it is erased, queries at %s show the row as erased, and a branch that starts there cannot write to its contract.", strings.Join(e.Tags, ", "))
 	}
 	a.Note("Primary keys are not erased. Anybody who guesses an erased value can confirm the guess with its hash. To check the result: aergo grep TEXT")
-	return nil
-}
-
-func heldTexts(rows []ledger.HeldRow) []string {
-	texts := slicesx.Map(rows, func(row ledger.HeldRow) string { return human.Clean(row.Text()) })
-	return slices.Compact(texts) // branches may hold different values of one row
 }
 
 type erasedFileJSON struct {
@@ -241,15 +223,22 @@ func eraseFiles(a *command.Context, c *ucli.Context, r *repo.Repository, reason 
 		}
 	}
 	slices.SortFunc(names, func(a, b objectstore.Hash) int { return bytes.Compare(a[:], b[:]) })
+	archives, err := r.Ledger().History().Archives()
+	if err != nil {
+		return err
+	}
 	if !c.Bool("dry-run") {
-		if done, err := rights.Changes(a, r, []dd.Change{dd.Erase{Reason: reason, Files: names}}); done || err != nil {
+		if done, err := rights.Changes(a, r, []dd.Change{dd.Erase{Reason: reason, Files: names}}); err != nil {
+			return err
+		} else if done { // it waits for others, or was done before
+			_, err := tellRemnants(a, c, r, archives)
 			return err
 		}
 	}
 	for _, given := range c.Args().Slice() {
 		a.Say("%s: its contents are erased, also at every other path with the same contents. The row, its hash and all proofs remain.", human.Clean(given))
 	}
-	left, err := tellRemnants(a, c, r, nil) // archives have no files
+	left, err := tellRemnants(a, c, r, archives)
 	if err != nil {
 		return err
 	}

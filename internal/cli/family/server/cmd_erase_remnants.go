@@ -25,7 +25,8 @@ type remnants struct {
 	Format0  string   `json:"format0,omitempty"` // the ledger as it was before aergo migrate
 }
 
-// tellRemnants finds and prints the copies that may still have erased data.
+// tellRemnants finds and prints the copies that may still have erased data. The command fails at its end for those that
+// belong to this replica.
 func tellRemnants(a *command.Context, c *ucli.Context, r *repo.Repository, archives []branch.Archive) (left remnants, err error) {
 	left.Archives = branch.PlacesOf(archives)
 	for _, place := range left.Archives {
@@ -40,7 +41,7 @@ func tellRemnants(a *command.Context, c *ucli.Context, r *repo.Repository, archi
 	old := metadir.Path(r.Dir(), "format0")
 	if _, err := os.Lstat(old); !errors.Is(err, fs.ErrNotExist) {
 		left.Format0 = old
-		a.Say("%s has the ledger as it was before aergo migrate, and may still have the data. Delete it if you need no old proofs.", human.Clean(old))
+		a.LeftUndone("%s has the ledger as it was before aergo migrate, and may still have the data. Delete it, or move it to your backups.", human.Clean(old))
 	}
 	if c.Bool("dry-run") {
 		return left, nil
@@ -49,7 +50,8 @@ func tellRemnants(a *command.Context, c *ucli.Context, r *repo.Repository, archi
 		return left, fmt.Errorf("looking for locked objects that may still have the data: %w", err)
 	}
 	if len(left.Locked) > 0 {
-		a.Say("Object Lock keeps %s that may still have the data. When the locks have ended, run aergo gc:", human.Plural(len(left.Locked), "deleted object"))
+		a.LeftUndone("Object Lock keeps %s that may still have the data. When the locks have ended, run: aergo gc", human.Plural(len(left.Locked), "deleted object"))
+		a.Say("These objects of the store are locked:")
 		shown, omitted := render.Truncate(&a.Printer, false, left.Locked, func(string) bool { return false })
 		for _, name := range shown {
 			a.Say("  %s", human.Clean(name))
@@ -66,7 +68,7 @@ func tellGitRemnants(a *command.Context, r *repo.Repository) (addresses []string
 		return nil, err
 	}
 	for _, used := range all {
-		address, command := human.Clean(used.Address), "aergo push --rewrite"
+		address, command := human.Clean(used.Address), "aergo push"
 		if used.IsMirror {
 			command = "aergo git push --force"
 		}

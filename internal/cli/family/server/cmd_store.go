@@ -75,9 +75,10 @@ demand. Eviction also happens when the disk is nearly full. Current rows always 
 			},
 			{
 				Name: "detach", Usage: "stop writing this ledger to its store", Action: a.Action(storeDetach),
+				Flags:       []ucli.Flag{&ucli.BoolFlag{Name: "no-files", Usage: "do not download the contents of files that only the store has"}},
 				RunsLocally: cmdline.Always,
-				Description: `Downloads any data that is only in the store (the ledger's bucket), then stops writing there. The
-ledger stays in the store, and other machines can continue it.`,
+				Description: `Downloads any data that is only in the store (the ledger's bucket), including the contents of files,
+and stops writing there. The ledger stays in the store, and other machines can continue it.`,
 			},
 			{
 				Name: "mend", Usage: "replace the contents of the store with this replica", Action: a.InRepo(storeMend),
@@ -113,6 +114,9 @@ func storeAttach(a *command.Context, c *ucli.Context) error {
 	}
 	address, err := places.Attach(a, dir, c.Args().First(), behind, recipients)
 	if err != nil {
+		return err
+	}
+	if err := places.CheckCopyHasFiles(a, "The store"); err != nil {
 		return err
 	}
 	a.Done("The ledger is kept in %s, too.", address)
@@ -227,14 +231,10 @@ func storeDetach(a *command.Context, c *ucli.Context) error {
 	if forward.IsServed(dir) {
 		return servedAlready()
 	}
-	away, err := repo.Detach(dir, repo.Options{Bucket: bucket.Open})
-	if err != nil {
+	if err := repo.Detach(dir, !c.Bool("no-files"), repo.Options{Bucket: bucket.Open}); err != nil {
 		return err
 	}
 	a.Done("This replica no longer writes to the store. The store keeps its data.")
-	if away > 0 {
-		a.Say("  The contents of %s are not on this machine. Clone the store to another folder, and then run here: aergo fetch --files FOLDER", human.Plural(away, "file"))
-	}
 	return a.Document(map[string]any{"detached": true})
 }
 

@@ -30,7 +30,7 @@ func BundleKey(a *command.Context, c *ucli.Context) (crypto.Signer, error) {
 	}
 	key, err := a.Key()
 	if fault.Is(err, fault.NoSuchKey) && a.NamedKey() == "" {
-		a.Note("The key of this folder is missing, so the bundle has all branches, and their newest heads are not published.")
+		a.Warn("The key of this folder is missing, so the bundle has all branches, and their newest heads are not published.")
 		return nil, nil
 	}
 	return key, err
@@ -56,14 +56,6 @@ func BundlePlaceAt(a *command.Context, given string) (repo.ArchivePlace, error) 
 	}
 	name, err := filepath.Abs(a.AbsolutePath(given))
 	return FilePlace{a, given, name}, err
-}
-
-// isInsideLedger reports whether a place that the user has named is below the address of a store.
-func isInsideLedger(a *command.Context, given, store string) bool {
-	if file, err := filepath.Abs(a.AbsolutePath(given)); err == nil && !IsBucketBundle(given) {
-		given, store = filepath.ToSlash(file), filepath.ToSlash(store)
-	}
-	return strings.HasPrefix(given, strings.TrimRight(store, "/")+"/")
 }
 
 // OpenBundle opens the bundle in a file or a bucket that the user has named.

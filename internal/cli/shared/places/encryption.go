@@ -31,17 +31,15 @@ func Recipients(a *command.Context, c *ucli.Context) ([]string, error) {
 	return keyring.Recipients(a.Keyring, []string{own})
 }
 
-// BundleRecipients is Recipients for the bundle at a place. If the store is encrypted, it warns of a plain bundle, and refuses one inside the store.
-func BundleRecipients(a *command.Context, c *ucli.Context, r *repo.Repository, place string) ([]string, error) {
+// BundleRecipients is Recipients for a bundle. If the store of the ledger is encrypted, a plain bundle needs --encrypt=false.
+func BundleRecipients(a *command.Context, c *ucli.Context, r *repo.Repository) ([]string, error) {
 	store, err := r.Node(nil).BucketStatus()
 	if err != nil {
 		return nil, err
 	}
 	if store != nil && store.Encrypted && !c.IsSet("encrypt") && !c.IsSet("recipient") {
-		if isInsideLedger(a, place, store.Address) {
-			return nil, fault.New(fault.InvalidArgument, "Encrypt the bundle, or name another place.", "%s would be a plain bundle inside the encrypted store, because --encrypt is missing", place)
-		}
-		a.Note("The store of this ledger is encrypted, but a bundle is encrypted only with --encrypt.")
+		return nil, fault.New(fault.WouldDisclose, "Add --encrypt. If the bundle is meant to be plain, add --encrypt=false.",
+			"the store of this ledger is encrypted, but anybody could read the bundle")
 	}
 	return Recipients(a, c)
 }

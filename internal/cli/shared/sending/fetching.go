@@ -25,16 +25,19 @@ func ShallowText(s *ledger.Shallow, archives []branch.Archive) string {
 	return text + ". To get the rest: aergo fetch --unshallow"
 }
 
-// NotExecuted warns that blocks have arrived which should have been executed again, and were not.
+// NotExecuted warns that blocks have arrived which should have been executed again, and were not. If the user has asked for all of
+// them, the command fails.
 func NotExecuted(a *command.Context, r audit.Report) {
-	if r.Unexecuted > 0 {
-		a.Note("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be wrong.", human.Plural(r.Unexecuted, "block"))
+	if r.Unexecuted > 0 && a.Flags.String("verify") == "full" {
+		a.LeftUndone("The blocks have arrived, but erased data prevents the full verification of %s. To accept that: aergo verify --full --accept-erased", human.Plural(r.Unexecuted, "block"))
+	} else if r.Unexecuted > 0 {
+		a.Warn("  %s executed again only in part, because arguments or rows were erased. The results of the other calls may be wrong.", human.Plural(r.Unexecuted, "block"))
 	}
 	if r.WithoutGas > 0 {
 		a.Note("  The gas of %s was not recomputed, because this program was built with another SQLite: aergo explain AG0940", human.Plural(r.WithoutGas, "block"))
 	}
 	if r.WithoutEVM > 0 {
-		a.Note("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be wrong.", human.Plural(r.WithoutEVM, "block"))
+		a.Warn("  %s not executed again, because this machine lacks the EVM module. The results of all calls in them may be wrong.", human.Plural(r.WithoutEVM, "block"))
 		a.Note("  Install it (aergo explain AG0446), then run: aergo verify --full")
 	}
 }

@@ -58,6 +58,7 @@ type ledgerStart struct {
 type ledgerEnd struct {
 	Error        string `json:"error,omitempty"`         // why the records of the ledger must be discarded
 	DamagedParts int    `json:"damaged_parts,omitempty"` // of files; they are left out
+	MissingFiles int    `json:"missing_files,omitempty"` // whose contents the host lacked
 	Store        string `json:"store,omitempty"`         // the bucket to which the ledger was attached
 }
 

@@ -44,6 +44,8 @@ func (e ledgerEnd) problem() error {
 		return fault.New(fault.Damaged, "Restore it from an earlier backup, or publish it again from a clone.", "the backup lacks it: %s", e.Error)
 	case e.DamagedParts > 0:
 		return fault.New(fault.Damaged, "In its folder, get them from a clone: aergo fetch --files SOURCE", "the backup has the ledger, but its files lack %d of their parts, which the disk had damaged", e.DamagedParts)
+	case e.MissingFiles > 0:
+		return fault.New(fault.WouldBeIncomplete, "In its folder, get them from a clone: aergo fetch --files SOURCE", "the backup has the ledger, but not the contents of %d of its files, which the host lacked", e.MissingFiles)
 	}
 	return nil
 }

@@ -142,6 +142,10 @@ func (w *writer) writeContent(place string, l *Ledger) (end ledgerEnd, err error
 		}
 		l.Unpublished = w.publishHeads(r) // a ledger that cannot write needs its backup most, so the backup goes on
 		end.DamagedParts, err = r.Node(nil).WriteSnapshot(w.ctx, w.records)
+		if err != nil || end.DamagedParts > 0 {
+			return err
+		}
+		end.MissingFiles, err = r.Node(nil).MissingFiles()
 		return err
 	})
 	return end, err

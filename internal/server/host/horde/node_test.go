@@ -286,7 +286,7 @@ func TestWitnesses(t *testing.T) {
 	w.work(a, b)
 	is(c, "not asked yet", 0)
 	w.write("shop", func(r *repo.Repository) {
-		check(r.Change(t.Context(), w.boss, must(change.EraseTransaction(r.Ledger(), dd.ReasonSecret, tx)).Changes[0]))
+		check(r.Change(t.Context(), w.boss, dd.Erase{Reason: dd.ReasonSecret, Transactions: []objectstore.Hash{tx}}))
 	})
 	w.round(a, b, c)
 	w.work(a, b, c) // c gets the block without the erased values, and the others erase them

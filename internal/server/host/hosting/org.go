@@ -167,7 +167,7 @@ func (c *Client) create(ctx context.Context, place string, me Person) (id object
 	}
 	var bundle bytes.Buffer
 	if err == nil {
-		err = r.WriteBundle(ctx, &bundle, c.Key, "", nil, false)
+		err = r.WriteBundle(ctx, &bundle, c.Key, repo.BundleOptions{NoFiles: true})
 	}
 	if err == nil {
 		_, err = OpCreate.Do(ctx, c, NewLedger{place, bundle.Bytes()})

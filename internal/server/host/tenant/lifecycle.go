@@ -114,7 +114,7 @@ func (h *Host) Clone(ctx context.Context, place string, ledger objectstore.Hash,
 		return err
 	}
 	defer done()
-	r, _, err := repo.Clone(ctx, h.dir(place), ledger, from, repo.FetchOptions{}, repo.Options{})
+	r, _, err := repo.Clone(ctx, h.dir(place), ledger, from, repo.FetchOptions{Execute: repo.ExecuteNone}, repo.Options{})
 	if err != nil {
 		return err
 	}

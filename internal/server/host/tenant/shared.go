@@ -138,7 +138,7 @@ func (h *Host) adopt(place string, o repo.Options) (*repo.Repository, error) {
 		return nil, errors.Join(err, r.Close())
 	}
 	if err = r.Close(); err == nil {
-		if _, err = repo.Detach(dir, o); err == nil {
+		if err = repo.Detach(dir, false, o); err == nil {
 			h.store.discard(place, log)
 		}
 	}

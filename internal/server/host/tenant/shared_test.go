@@ -351,7 +351,7 @@ func TestDetachedFolder(t *testing.T) {
 	} {
 		h.scans.Lock()
 		closeAll(h)
-		_, err := repo.Detach(h.dir("acme/books"), repo.Options{Bucket: h.store.open})
+		err := repo.Detach(h.dir("acme/books"), true, repo.Options{Bucket: h.store.open})
 		h.scans.Unlock()
 		f.must(err)
 		next()

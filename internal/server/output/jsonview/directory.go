@@ -103,7 +103,7 @@ func DirectoryOf(d ledger.DirectoryInfo) Directory {
 type DirectoryReport struct {
 	OK          bool   `json:"ok"`
 	Ledger      string `json:"ledger"`
-	LedgerKnown bool   `json:"ledger_known"` // false if the user did not name the ledger id, so the report may be about another ledger
+	LedgerKnown bool   `json:"ledger_known"` // always true, so the report may be about another ledger
 	Owner       string `json:"owner"`
 	Producer    string `json:"producer"`
 	Blocks      int    `json:"blocks"`
@@ -216,9 +216,9 @@ func Notices(list []ledger.Notice) []Notice {
 	return slicesx.Map(list, func(n ledger.Notice) Notice { return Notice(n) })
 }
 
-func DirectoryReportOf(r dd.Report, known bool) DirectoryReport {
+func DirectoryReportOf(r dd.Report) DirectoryReport {
 	return DirectoryReport{
-		true, ID(r.Ledger), known, string(r.Owner), string(r.Producer), r.Blocks, r.Operations, ID(r.Block), Time(r.Time), ID(r.State), ForkOf(r.Fork),
+		true, ID(r.Ledger), true, string(r.Owner), string(r.Producer), r.Blocks, r.Operations, ID(r.Block), Time(r.Time), ID(r.State), ForkOf(r.Fork),
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 type Proof struct {
 	Kind        string   `json:"kind" doc:"row, absent, transaction, or consistency: published extends block"`
 	Ledger      string   `json:"ledger"`
-	LedgerKnown bool     `json:"ledger_known" doc:"false if no expected ledger id was given, so the proof may belong to another ledger"`
+	LedgerKnown bool     `json:"ledger_known" doc:"always true, because a proof is checked only against a known ledger id"`
 	Branch      string   `json:"branch"`
 	BranchID    string   `json:"branch_id"`
 	Block       string   `json:"block"`
@@ -50,9 +50,9 @@ type Proof struct {
 	Stamps          []stamp.Finding `json:"stamps,omitempty" doc:"by when the row, transaction or block existed"`
 }
 
-func ProofOf(p proof.Report, known bool) Proof {
+func ProofOf(p proof.Report) Proof {
 	j := Proof{
-		Kind: p.Kind, Ledger: ID(p.Ledger), LedgerKnown: known, Branch: p.Branch, BranchID: ID(p.BranchID), Block: ID(p.Block),
+		Kind: p.Kind, Ledger: ID(p.Ledger), LedgerKnown: true, Branch: p.Branch, BranchID: ID(p.BranchID), Block: ID(p.Block),
 		Number: p.Number, Time: Time(p.Time), Producer: string(p.Producer), Statement: p.Statement, Published: ID(p.Published), Origin: ID(p.Origin),
 		Expired: p.Expired, Notices: Notices(p.Notices), Key: slicesx.Map(p.Key, Cell),
 		Directory: ID(p.Directory), DirectoryNumber: p.DirectoryNumber, DirectoryTime: Time(p.DirectoryTime),
@@ -87,12 +87,13 @@ type Verification struct {
 	OtherEngine  int      `json:"other_engine"`
 	Rows         uint64   `json:"rows"`
 	Erased       int      `json:"erased"`
-	Unexecuted   int      `json:"unexecuted,omitempty"`  // blocks that ran only in part, because of an erasure
-	Unproven     []string `json:"unproven,omitempty"`    // contracts whose rows were changed by their calls that did not run
-	Shallow      int      `json:"shallow,omitempty"`     // blocks of which only the headers were checked
-	Unjudged     int      `json:"unjudged,omitempty"`    // merges that did not run, because only the headers of their sources are here
-	Imported     int      `json:"imported,omitempty"`    // blocks of a migration, which are never executed
-	WithoutGas   int      `json:"without_gas,omitempty"` // blocks whose gas was not recomputed, because the program has another SQLite
+	Unexecuted   int      `json:"unexecuted,omitempty"`    // blocks that ran only in part, because of an erasure
+	Unproven     []string `json:"unproven,omitempty"`      // contracts whose rows were changed by their calls that did not run
+	Shallow      int      `json:"shallow,omitempty"`       // blocks of which only the headers were checked
+	Unjudged     int      `json:"unjudged,omitempty"`      // merges that did not run, because only the headers of their sources are here
+	MissingFiles int      `json:"missing_files,omitempty"` // versions of files whose contents are missing or damaged
+	Imported     int      `json:"imported,omitempty"`      // blocks of a migration, which are never executed
+	WithoutGas   int      `json:"without_gas,omitempty"`   // blocks whose gas was not recomputed, because the program has another SQLite
 	DirBlocks    int      `json:"directory_blocks"`
 	Liars        []string `json:"liars,omitempty"`           // producers whose lies are proven by blocks
 	Unchecked    int      `json:"unchecked_files,omitempty"` // table files that --read-only could not check; queries use them
@@ -136,7 +137,7 @@ func editsOf(activity *audit.Activity) []Edit {
 func VerificationOf(ledger objectstore.Hash, r audit.Report, full bool) Verification {
 	return Verification{
 		OK: !full || r.Incomplete() == nil, Full: full, Ledger: ID(ledger), Blocks: r.Blocks, Signatures: r.Signatures, Transactions: r.Transactions,
-		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased, Unexecuted: r.Unexecuted, Unproven: r.Unproven, Shallow: r.Shallow, Unjudged: r.Unjudged, WithoutGas: r.WithoutGas, Imported: r.Imported,
+		Executed: r.Executed, OtherEngine: r.OtherEngine, Rows: r.Rows, Erased: r.Erased, Unexecuted: r.Unexecuted, Unproven: r.Unproven, Shallow: r.Shallow, Unjudged: r.Unjudged, WithoutGas: r.WithoutGas, Imported: r.Imported, MissingFiles: r.MissingFiles,
 		DirBlocks: r.DirBlocks, Liars: Accounts(r.Liars), Unchecked: r.Unchecked, Notices: Notices(r.Notices), Edits: editsOf(r.Activity),
 	}
 }

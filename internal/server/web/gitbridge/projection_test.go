@@ -824,7 +824,7 @@ func TestVectors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := errors.Join(w.WriteBundle(ctx, f, w.key, "", nil, true), f.Close()); err != nil {
+		if err := errors.Join(w.WriteBundle(ctx, f, w.key, repo.BundleOptions{}), f.Close()); err != nil {
 			t.Fatal(err)
 		}
 		data, err := os.ReadFile(path)

@@ -63,7 +63,7 @@ func proofRoutes(api huma.API) {
 		RawBody []byte `contentType:"application/octet-stream" doc:"contents of the proof file"`
 	}) (jsonview.Proof, error) {
 		p, err := gateway.CheckProofHere(c.view.Ledger(), in.RawBody)
-		return jsonview.ProofOf(p.Report, true), err
+		return jsonview.ProofOf(p.Report), err
 	})
 }
 

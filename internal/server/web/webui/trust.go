@@ -62,6 +62,6 @@ func (v *visit) check() (*jsonview.Proof, error) {
 	if err != nil {
 		return nil, err
 	}
-	is := jsonview.ProofOf(p.Report, true)
+	is := jsonview.ProofOf(p.Report)
 	return &is, nil
 }

@@ -50,6 +50,8 @@ type Head struct {
 	Caller     object.Account
 	CallerSeal []byte
 
+	unconfirmed string // why the proof has the gap Unconfirmed, or ""
+
 	merged  []header.Block // continues Headers, from the second parent of the last one
 	excerpt *dd.Excerpt    // the source of State in a short proof
 }

@@ -159,9 +159,23 @@ func (h *Head) checkAnchors(s dd.State, r Replica) error {
 				st.Number, st.Block.Short(), a.Number, a.Block.Short(), a.Since, known.Name)
 		}
 		if !told && state.Block().ID == s.Block().ID && (a.Epoch == st.Epoch || st.Number <= a.Number) {
-			h.Note("", "the proof does not show whether its head descends from block %d, %s, at which directory block %d anchored the branch", a.Number, a.Block.Short(), a.Since)
-			break
+			return h.noteUnrelatedAnchor(state, a)
 		}
+	}
+	return nil
+}
+
+// noteUnrelatedAnchor notes that the proof does not lead to the anchor. That is no gap if the signer of the head knew the anchor.
+func (h *Head) noteUnrelatedAnchor(s dd.State, a *dd.Anchor) error {
+	const text = "the proof does not show whether its head descends from block %d, %s, at which directory block %d anchored the branch"
+	wasKnown, err := s.Binds(h.Statement)
+	if err != nil {
+		return err
+	}
+	if wasKnown {
+		h.Note("", text, a.Number, a.Block.Short(), a.Since)
+	} else {
+		h.noteUnconfirmed(text, a.Number, a.Block.Short(), a.Since)
 	}
 	return nil
 }
@@ -225,11 +239,11 @@ func (h *Head) checkOffice(s dd.State, r Replica) error {
 	}
 	replaced := known.Epoch > st.Epoch && st.Number > known.Anchor.Number
 	if replaced && h.Final == nil {
-		h.Note("", "the proof was published by an earlier producer; the present one continued from block %d, %s, and may have dropped later blocks", known.Anchor.Number, known.Anchor.Block.Short())
+		h.noteUnconfirmed("the proof was published by an earlier producer; the present one continued from block %d, %s, and may have dropped later blocks", known.Anchor.Number, known.Anchor.Block.Short())
 	} else if kept, err := h.kept(known, r); err != nil || kept {
 		return err
 	} else if replaced {
-		h.Note("", "directory block %d has appointed other validators since, and the proof does not show whether they have its block: ask them for a new one", known.Anchor.Since)
+		h.noteUnconfirmed("directory block %d has appointed other validators since, and the proof does not show whether they have its block", known.Anchor.Since)
 	}
 	if engine, err := s.Engine(); err != nil || engine < 2 {
 		return err
