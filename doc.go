@@ -32,7 +32,7 @@
 //
 // # Revisions
 //
-// A revision is a branch, a tag or the id of a block, and "main~2" is two blocks before the head of main. The empty revision
+// A revision is a branch, a tag or the id of a block, and "main~2" is two changes before the head of main. The empty revision
 // is the branch of the DB. A query of [DB.SQL] reads another revision with AS OF:
 //
 //	SELECT price FROM shop.item AS OF 'main~2'

@@ -81,7 +81,7 @@ func entryOf(present *ledger.Ledger, block ledger.Entry) (Entry, error) {
 	return entry, nil
 }
 
-// Revert undoes the changes of one block of the DB's branch, or of a range such as "main~3..main", with a new write. The history stays,
+// Revert undoes one change of the DB's branch, which any of its blocks names, or of a range such as "main~3..main", with a new write. The history stays,
 // and a revert can be reverted. For a merge, it undoes all that the merge has brought. In a plain database it also undoes a change of the
 // schema. In a clone, the revert waits for [DB.Sync] like any other write, and it can undo a write that still waits.
 //
@@ -99,9 +99,6 @@ func (db *DB) Revert(ctx context.Context, revisions string) ([]Conflict, error) 
 	res, err := db.repo.Revert(ctx, db.Key(), reverted, repo.RevertOptions{Into: db.branch, Brief: true})
 	if err != nil {
 		return nil, err
-	}
-	if res.PartOf != "" {
-		db.options.Log.Warn("the reverted block may be only a part of an import", "block", res.Of.String(), "import", res.PartOf)
 	}
 	if len(res.Conflicts) == 0 {
 		return nil, nil

@@ -24,9 +24,9 @@ import (
 //	                     machine's time zone unless one follows; main@2026-11-01
 //	yesterday            @ may be left out: now, 12:00, today, yesterday and 2026-11-01 are
 //	                     times where no branch, tag or block has that name
-//	x~3 x^ x^2           third ancestor, first parent, second parent of x
+//	x~3 x^ x^2           three changes before x, one change before x, the second parent of x
 //
-// A name wins over the beginning of an id.
+// A change is one block, or all blocks of one command, see [Ledger.Continues]. A name wins over the beginning of an id.
 func (r *Ledger) Resolve(rev string) (objectstore.Hash, error) {
 	base, steps := rev, ""
 	if i := strings.IndexAny(rev, "~^"); i >= 0 {
@@ -77,13 +77,13 @@ func (r *Ledger) resolveBase(base string) (objectstore.Hash, error) {
 		if err != nil {
 			return objectstore.Hash{}, err
 		}
-		return r.history.AtTime(head, t.UnixMilli())
+		return r.atTime(head, t)
 	}
 	id, err := r.resolveName(base)
 	if fault.Is(err, fault.NoSuchObject) {
 		if _, t, e := r.Period(base); e == nil {
 			if id, err = r.resolveName(""); err == nil {
-				return r.history.AtTime(id, t.UnixMilli())
+				return r.atTime(id, t)
 			}
 		}
 	}
@@ -104,24 +104,59 @@ func (r *Ledger) step(rev string, id objectstore.Hash, steps string) (objectstor
 	if rest != "" && rest[0] != '~' && rest[0] != '^' {
 		return id, "", BadRevision(rev, "only a number, ~ or ^ can follow ~ or ^")
 	}
+	if op == '~' || n <= 1 {
+		id, err := r.changesBefore(rev, id, n)
+		return id, rest, err
+	}
+
 	b, err := r.history.Read(id)
 	if err != nil {
 		return id, "", err
 	}
-	if op == '^' {
-		if n == 0 {
-			return id, rest, nil
-		}
-		if n > len(b.Parents) {
-			return id, "", fault.New(fault.NoSuchObject, "aergo log --graph", "revision %s: block %s has %d parents, so the parent that you named does not exist", rev, id.Short(), len(b.Parents))
-		}
-		return b.Parents[n-1], rest, nil
+	if n > len(b.Parents) {
+		return id, "", fault.New(fault.NoSuchObject, "aergo log --graph", "revision %s: block %s has %d parents, so the parent that you named does not exist", rev, id.Short(), len(b.Parents))
 	}
-	if uint64(n) > uint64(b.Number) {
-		return id, "", fault.New(fault.NoSuchObject, "aergo log", "%s does not exist: block %s has number %d, so there are fewer than %d blocks before it", rev, id.Short(), b.Number, n)
+	return b.Parents[n-1], rest, nil
+}
+
+// changesBefore returns the last block of the change that comes n changes before that of a block.
+func (r *Ledger) changesBefore(rev string, from objectstore.Hash, n int) (objectstore.Hash, error) {
+	id := from
+	for left := n; ; {
+		b, err := r.history.Read(id)
+		if err != nil || left == 0 {
+			return id, err
+		}
+		if uint64(left) > uint64(b.Number) {
+			return id, fault.New(fault.NoSuchObject, "aergo log", "%s does not exist: there are fewer than %d changes before block %s", rev, n, from.Short())
+		}
+
+		continues, err := r.Continues(b)
+		if err != nil {
+			return id, err
+		}
+		if !continues {
+			left--
+		}
+		id = b.Parents[0]
 	}
-	id, err = r.history.AtNumber(id, b.Number-branch.Number(n))
-	return id, rest, err
+}
+
+// atTime returns the last block of the newest change that was complete at a time.
+func (r *Ledger) atTime(head objectstore.Hash, t time.Time) (objectstore.Hash, error) {
+	id, err := r.history.AtTime(head, t.UnixMilli())
+	if err != nil || id == head {
+		return id, err
+	}
+	number, err := r.history.Number(id)
+	if err != nil {
+		return id, err
+	}
+	next, err := r.history.AtNumber(head, branch.Number(number+1))
+	if err != nil {
+		return id, err
+	}
+	return r.changesBefore(next.Short()+"~1", next, 1)
 }
 
 func (r *Ledger) resolveName(name string) (objectstore.Hash, error) {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/merge/internal/history"
-	"github.com/aergo-git/aergo-git/merge/internal/incoming"
 	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -47,16 +46,4 @@ func HasEdits(graph *branch.History, source, target objectstore.Hash) (bool, err
 		}
 	}
 	return false, nil
-}
-
-// ContinuesImport tells whether two adjacent calls can belong to one import, by the rule that makes the units of a merge. source is that of
-// their contract. Two imports that follow one another can look like one, unless they have recorded their units.
-func ContinuesImport(source string, last, next Call) bool {
-	return incoming.AreOneImport(source, incoming.Call(last), incoming.Call(next))
-}
-
-// A Call is a transaction with its arguments.
-type Call struct {
-	Header sqlcontract.Header
-	Args   map[string]any
 }

@@ -157,11 +157,27 @@ func (c courier) sendTransaction(ctx context.Context, t sqlcontract.VerifiedTran
 	if err != nil {
 		return Result{}, err
 	}
+	return c.sendParcel(ctx, p)
+}
+
+// sendUnit is sendTransaction for one or several, of which all take effect or none.
+func (c courier) sendUnit(ctx context.Context, members []sqlcontract.VerifiedTransaction) (Result, error) {
+	if len(members) == 1 {
+		return c.sendTransaction(ctx, members[0])
+	}
+	q, err := request.OfUnit(slicesx.Map(members, sqlcontract.VerifiedTransaction.Raw))
+	if err != nil {
+		return Result{}, err
+	}
+	return c.sendParcel(ctx, &parcel{Request: q})
+}
+
+func (c courier) sendParcel(ctx context.Context, p *parcel) (Result, error) {
 	if err := c.send(ctx, p); err != nil {
-		return Result{Transaction: t.ID()}, err
+		return Result{Transaction: p.ID()}, err
 	}
 	if !p.admitted() {
-		return Result{Transaction: t.ID()}, p.why
+		return Result{Transaction: p.ID()}, p.why
 	}
 	return p.report()
 }

@@ -43,6 +43,7 @@ type commitOf struct {
 	isOnPresent bool // its row changes were made on the rows of Present, see viewSettings.triesOnPresent
 
 	members       func(emit func(Call) error) error  // of a group
+	parts         []Call                             // see Together
 	hasOneMember  bool                               // it is a group only for the grant that gives a new contract to the team
 	size          int                                // of its row changes, roughly
 	unchanged     func(state objectstore.Hash) error // may refuse the state before it; nil for most single calls
@@ -166,7 +167,7 @@ func (s signer) requestGroup(ctx context.Context, to courier, c Call) (Result, e
 
 	g := &group{call: c, isTrial: true, queues: to.queues()}
 	err = to.try(ctx, s, true, func(d *draft) error {
-		g.draft, g.signed, g.grants, g.result = d, nil, nil, Result{}
+		g.draft, g.signed, g.signedBytes, g.grants, g.result = d, nil, 0, nil, Result{}
 		d.Session().LiftLimits()
 		if err := c.unchanged(d.state); err != nil {
 			return err
@@ -206,6 +207,7 @@ type group struct {
 	// A group for another producer is only tried here, in one session.
 	isTrial, queues bool
 	signed          []sqlcontract.Transaction
+	signedBytes     int // of their arguments
 }
 
 // blockRows is the number of changed rows from which a block of a group takes no more transactions.
@@ -295,6 +297,10 @@ func (g *group) run(member Call) (outcome, error) {
 	}
 	if g.isTrial {
 		g.signed = append(g.signed, t.Raw())
+		g.signedBytes += len(t.Raw().Arguments)
+		if err := request.CheckUnitSize(g.signedBytes); err != nil { // so the rest is not tried in vain
+			return outcome{}, err
+		}
 	}
 	return g.runTransaction(t, g.timeoutFor(g.account))
 }
@@ -303,7 +309,7 @@ func (g *group) run(member Call) (outcome, error) {
 func (g *group) prepareMember(member Call) (preparedCall, error) {
 	member.Message = cmp.Or(g.call.Message, member.Message)
 	member.claims.Unit = cmp.Or(g.call.claims.Unit, member.claims.Unit)
-	member.claims.IsTyped = g.call.claims.IsTyped
+	member.claims.IsTyped = member.claims.IsTyped || g.call.claims.IsTyped
 	if g.queues {
 		if err := g.r.placeLast(g.record.ID, &member.created); err != nil {
 			return preparedCall{}, err

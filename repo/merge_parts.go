@@ -73,6 +73,10 @@ func (d *draft) checkPart(part, source objectstore.Hash, o runningMerge) error {
 		return nil
 	case o.restarts:
 		return fault.New(fault.NotRebasable, "Merge the upstream into the branch instead.", "the calls of the branch do not fit one block")
+	case o.holdsHead:
+		return nil
+	case o.AllOrNothing && o.planned.IsZero() && d.round == nil:
+		return errNeedsWholePlan
 	case o.AllOrNothing:
 		return fault.New(fault.MergeTooLarge, "Merge a part first: aergo merge "+part.Short()+" --all-or-nothing", "the merge needs several blocks, so it cannot be all or nothing")
 	case !o.planned.IsZero() || o.inParts || d.round != nil || d.r.allowChanged:

@@ -340,7 +340,7 @@ func (t *tracker) setRows(ctx context.Context, contract string, at branch.Block)
 	if err != nil {
 		return err
 	}
-	w := rewinder{resumable: true, makePlan: func(d *draft) (*rewind.Plan, error) {
+	w := rewinder{maySplit: true, makePlan: func(d *draft) (*rewind.Plan, error) {
 		source, err := sourceAt(d.r.ledger, d.Parent().State, contract)
 		if err != nil {
 			return nil, err

@@ -202,25 +202,29 @@ func (r *Repository) restateBeside(ctx context.Context, key crypto.Signer, plann
 	return res.Block, nil
 }
 
-// createSideBranch returns the signer for a new side branch of the creator's branch.
+// createSideBranch returns the signer for a new side branch on which a planned merge is restated.
 func (r *Repository) createSideBranch(key crypto.Signer, creator signer, planned MergeResult) (signer, error) {
+	side, err := r.newSideBranch(key, creator, planned.Target)
+	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
+		return signer{}, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(creator.record.Name)+" Then merge it.",
+			"nothing was merged: a replay would lose edits, and you cannot create a branch on which to restate them (%s):\n  %s", fault.Of(err).What, firstLines(planned.reasons))
+	}
+	side.landsOn = &creator.record
+	return side, err
+}
+
+// newSideBranch returns the signer for a new side branch of the creator's branch, which begins at a block.
+func (r *Repository) newSideBranch(key crypto.Signer, creator signer, from objectstore.Hash) (signer, error) {
 	var number [4]byte
 	if _, err := io.ReadFull(r.random, number[:]); err != nil {
 		return signer{}, fmt.Errorf("reading randomness for a branch: %w", err)
 	}
 	name := fmt.Sprintf("%s%s%x", creator.record.Name, replicate.SideMark, number)
 
-	_, err := r.createBranch(name, planned.Target.String(), creator, branch.Record{})
-	if fault.Of(err) != nil && !fault.IsLocalFailure(err) {
-		return signer{}, fault.New(fault.ReplayDiffers, "The author can "+rebaseAdvice(creator.record.Name)+" Then merge it.",
-			"nothing was merged: a replay would lose edits, and you cannot create a branch on which to restate them (%s):\n  %s", fault.Of(err).What, firstLines(planned.reasons))
-	}
-	if err != nil {
+	if _, err := r.createBranch(name, from.String(), creator, branch.Record{}); err != nil {
 		return signer{}, err
 	}
-	side, err := r.signer(key, name)
-	side.landsOn = &creator.record
-	return side, err
+	return r.signer(key, name)
 }
 
 // A sideBranch has restated edits that wait for their merge.

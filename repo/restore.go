@@ -20,6 +20,7 @@ type RestoreOptions struct {
 	Only    []string         // names of the form CONTRACT or CONTRACT.TABLE; empty: all
 	Deleted bool             // only bring back the rows that are missing, and keep all present ones
 	DryRun  bool             // write nothing
+	InParts bool             // validators may get many rows in parts, which take effect one by one
 	Effect  objectstore.Hash // if set, fail unless the changes are those of the dry run with this Effect
 }
 
@@ -47,8 +48,8 @@ type RestoreResult struct {
 // It also fails with AG0724 if the file of a plain database would get a broken foreign key, view, trigger or index, or if a restored row would
 // refer to a number that a newer row has taken.
 //
-// A single producer commits all or nothing. Validators, and the producer of a clone, decide about each transaction by itself. There are several
-// for many rows, for a dropped table, and for several databases. After a failure, the same call restores the rest.
+// All of it takes effect, or nothing. Validators refuse more rows than fit one block (AG0723), except with InParts. After a failure in
+// parts, the same call restores the rest.
 func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev string, o RestoreOptions) (res RestoreResult, err error) {
 	r = r.live()
 	if err := r.admitWriteUnless(ctx, o.DryRun, &o.Into); err != nil {
@@ -63,7 +64,7 @@ func (r *Repository) RestoreRows(ctx context.Context, key crypto.Signer, rev str
 		return res, err
 	}
 	r = r.WithMessage(cmp.Or(r.message, fmt.Sprintf("Restore rows of block #%d %s", res.To.Number, res.To.ID.Short())))
-	w := rewinder{dryRun: o.DryRun, resumable: true, makePlan: func(d *draft) (*rewind.Plan, error) {
+	w := rewinder{dryRun: o.DryRun, maySplit: o.InParts, makePlan: func(d *draft) (*rewind.Plan, error) {
 		res.Target = d.Parent().ID
 		return d.planRestore(ctx, res.To, o)
 	}}

@@ -18,12 +18,12 @@ import (
 // A rewinder signs and runs the plan of a revert or restore, whoever makes the blocks of the branch.
 type rewinder struct {
 	signer
-	dryRun    bool
-	resumable bool // running it again completes it, so validators may get it in parts
-	makePlan  func(*draft) (*rewind.Plan, error)
-	whole     bool   // even a large plan must not run in parts
-	queues    bool   // the transactions will wait in this replica
-	seen      uint64 // the number of the head, if they will wait
+	dryRun   bool
+	maySplit bool // see RestoreOptions.InParts
+	makePlan func(*draft) (*rewind.Plan, error)
+	whole    bool   // even a large plan must not run in parts
+	queues   bool   // the transactions will wait in this replica
+	seen     uint64 // the number of the head, if they will wait
 
 	rewound
 }
@@ -63,14 +63,41 @@ func (w *rewinder) run(ctx context.Context) error {
 		},
 		request: func(to courier) (struct{}, error) {
 			w.queues = to.queues()
-			w.whole = w.queues || !w.resumable
+			w.whole = w.queues || !w.maySplit
 			err := w.repeat(requestAttempts, func() error { return w.request(ctx, to) })
+			if w.queues && (fault.Is(err, fault.RevertTooLarge) || fault.Is(err, fault.UnitTooLarge)) {
+				return struct{}{}, w.runBeside(ctx, to, err)
+			}
 			if isStored := err == nil && w.queues && w.writes() && !w.failed; !isStored {
 				return struct{}{}, err
 			}
 			return struct{}{}, w.sendToHost(ctx)
 		},
 	})
+	return err
+}
+
+// runBeside takes a plan that is too large for one request to a host on a side branch. It returns tooLarge if that is impossible.
+func (w *rewinder) runBeside(ctx context.Context, to courier, tooLarge error) error {
+	err := w.checkMayWriteBeside()
+	if errors.Is(err, ErrNoSideBranch) {
+		return tooLarge
+	}
+	if err != nil {
+		return err
+	}
+
+	w.rewound, w.whole = rewound{}, false
+	if w.dryRun {
+		return w.request(ctx, to)
+	}
+	block, err := w.writeBeside(ctx, func(side signer) error {
+		beside := rewinder{signer: side, makePlan: w.makePlan}
+		err := beside.repeat(1, func() error { return beside.produce(ctx) })
+		w.rewound = beside.rewound
+		return err
+	})
+	w.block = block
 	return err
 }
 
@@ -165,8 +192,9 @@ func (w *rewinder) try(ctx context.Context, d *draft) (err error) {
 		err = w.plan.Steps(ctx, rewind.Whole, func(s rewind.Step) error { return w.runStep(d, s) })
 	}
 	if errors.Is(err, sqlcontract.ErrFull) || fault.Is(err, fault.RevertTooLarge) {
-		return fault.New(fault.RevertTooLarge, "Revert the transactions one by one: aergo revert --tx ID. Or let the producer or a validator sign the rows in parts: aergo restore REV",
-			"%d rows would have to change at once, and are too large for one transaction", w.plan.Counts.Rows())
+		next := "Let the producer of the branch do it, or revert the transactions one by one: aergo revert --tx ID\n" +
+			"A validator can sign the rows in parts, which others see as they arrive: aergo restore REV --in-parts"
+		return fault.New(fault.RevertTooLarge, next, "%d rows would have to change at once, and are too large for one transaction", w.plan.Counts.Rows())
 	}
 	if err != nil {
 		return err
@@ -291,7 +319,7 @@ func (w *rewinder) produce(ctx context.Context) error {
 	return err
 }
 
-// request plans on the present rows, and hands the transactions to a courier, each when the one before has not failed.
+// request plans on the present rows, and hands the transactions to a courier as one unit, unless they may go in parts.
 func (w *rewinder) request(ctx context.Context, to courier) error {
 	d, err := w.beginTrial(ctx, to)
 	if err != nil {
@@ -302,25 +330,26 @@ func (w *rewinder) request(ctx context.Context, to courier) error {
 		return err
 	}
 
-	send := func(t sqlcontract.VerifiedTransaction) error {
-		res, err := to.sendTransaction(ctx, t)
-		if w.failed = res.Receipt.Status == sqlcontract.StatusFailed || fault.Is(err, fault.SerializationFailure); err == nil {
-			w.block, w.transaction = res.Block, t.ID()
+	send := func(unit ...sqlcontract.VerifiedTransaction) error {
+		res, err := to.sendUnit(ctx, unit)
+		isOvertaken := fault.Is(err, fault.SerializationFailure) || fault.Is(err, fault.PatchNotApplicable)
+		w.failed = res.Receipt.Status == sqlcontract.StatusFailed || isOvertaken
+		if err == nil {
+			w.block, w.transaction = res.Block, unit[len(unit)-1].ID()
 		}
 		return err
 	}
-	if w.inParts() {
-		err = w.plan.Steps(ctx, rewind.SmallParts, func(s rewind.Step) error {
-			t, err := d.sign(s.Request)
-			if err != nil {
-				return err
-			}
-			return send(t)
-		})
+	if !w.inParts() {
+		return send(w.signed...)
 	}
-	for i := 0; i < len(w.signed) && err == nil; i++ {
-		err = send(w.signed[i])
-	}
+
+	err = w.plan.Steps(ctx, rewind.SmallParts, func(s rewind.Step) error {
+		t, err := d.sign(s.Request)
+		if err != nil {
+			return err
+		}
+		return send(t)
+	})
 	if err != nil && !w.block.IsZero() {
 		w.failed = false
 		return fault.New(fault.OutcomeUnknown, "To restore the other rows, run the restore again.", "only a part of the rows is restored, up to block %s: %v", w.block.Short(), err)

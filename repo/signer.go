@@ -160,6 +160,7 @@ func (s signer) complete(q sqlcontract.Request) (sqlcontract.Request, error) {
 		set, _ := q.Claims.(claims.Set)
 		set.Unit = cmp.Or(set.Unit, s.r.unit)
 		set.ReplacesList = set.ReplacesList || s.r.replacesList
+		set.IsBeside = s.r.isBeside
 		q.Claims = set
 	}
 	if q.Stays = s.record.Scratch; q.Created.IsZero() {

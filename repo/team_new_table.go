@@ -34,6 +34,12 @@ func (s signer) produceTeamTable(ctx context.Context, unit Call, deploy sqlcontr
 		return s.callGroup(ctx, unit)
 	}
 
+	var err error
+	if !s.r.unit.IsKnown() {
+		if s.r, err = s.r.AsOneChange(); err != nil {
+			return Result{}, err
+		}
+	}
 	res, err := s.produceDeploy(ctx, deploy, opts)
 	if err != nil {
 		return res, err

@@ -159,11 +159,6 @@ func (t *Transaction) partsCommit(r *Repository) (call Call, writes bool, err er
 	if err != nil {
 		return call, false, err
 	}
-	if call.IsGroup() {
-		if call.claims.Unit, err = r.newUnitID(); err != nil {
-			return call, false, err
-		}
-	}
 	call, err = groupIfTeamTable(r.ledger, t.state, call)
 	if call.IsGroup() {
 		call.size, call.ends = size, &t.ended

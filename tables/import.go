@@ -107,7 +107,7 @@ func importWith(ctx context.Context, db DB, inputs []input, o ImportOptions) (Im
 		files = append(files, file)
 	}
 
-	loading := importer.LoadOptions{Branch: branch, Other: importer.Other(o.Mode), InParts: o.InParts, AllOrNothing: !o.Resumable}
+	loading := importer.LoadOptions{Branch: branch, Other: importer.Other(o.Mode), InParts: o.InParts, Resumable: o.Resumable}
 	if err := files.Prepare(ctx, present, loading); err != nil {
 		return Imported{}, err
 	}

@@ -27,7 +27,7 @@ type ImportOptions struct {
 	// Resumable keeps the rows that were loaded before an error, so that the same call continues from there, and lets other writers
 	// of the branch go on meanwhile. It has no effect with Replace, or if another machine makes the blocks.
 	Resumable bool
-	// InParts is Resumable without these exceptions (--in-parts). Use it for a file that is too large for one unit.
+	// InParts is Resumable without these exceptions (--in-parts). Validators, and a server that is no host, need it for more than 20 MiB.
 	InParts bool
 }
 

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
+	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/repo"
 )
@@ -57,12 +59,24 @@ func runOnCopy(ctx context.Context, db DB, p *program, database string, fn func(
 	})
 }
 
-// submit is the workingcopy.Submit of the operation.
-func (op *operation) submit(call repo.Call) (repo.Result, error) {
-	res, err := op.session.Submit(call)
-	op.result.Changed, op.result.Waiting = true, res.Block.IsZero()
-	op.result.Migrated = op.result.Migrated || call.Action == ""
-	return res, err
+// recording returns a submit that also notes in a result what it has signed.
+func recording(submit workingcopy.Submit, result *Result) workingcopy.Submit {
+	return func(call repo.Call) (repo.Result, error) {
+		res, err := submit(call)
+		result.Changed, result.Waiting = true, res.Block.IsZero()
+		result.Migrated = result.Migrated || call.Action == ""
+		return res, err
+	}
+}
+
+// commit commits a file, and completes its result.
+func (op *operation) commit(file *workingcopy.Copy, submit workingcopy.Submit, take workingcopy.Take, result *Result) error {
+	err := op.withPlan(file, func() error { return file.Commit(recording(submit, result), take) })
+	result.Notes = file.Notes()
+	if fault.Is(err, fault.ContractOwnerChanged) && len(result.Notes) > 0 {
+		op.session.Warn("the commit would change the schema:\n  " + strings.Join(result.Notes, "\n  "))
+	}
+	return err
 }
 
 // withPlan calls try. If that fails because waiting commits of the file no longer apply to the branch, it merges those as a push

@@ -6,6 +6,7 @@ import (
 	"crypto"
 	"errors"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
@@ -84,7 +85,7 @@ func Track(ctx context.Context, db DB, path string, o TrackOptions) (Result, err
 		how := workingcopy.TrackOptions{Force: o.Force, FromGit: tables.FromGit}
 		how.Tables = tabletext.Options{Keys: tables.Keys, Ask: op.session.ChooseKey}
 		how.Tables.Format = csvfile.Format{Separator: tables.Separator, Encoding: tables.Encoding}
-		if err := op.set.Track(name, path, how, op.submit); err != nil {
+		if err := op.set.Track(name, path, how, recording(op.session.Submit, &op.result)); err != nil {
 			return err
 		}
 		op.result.Notes = op.set.Named(name).Notes()
@@ -124,15 +125,38 @@ func Commit(ctx context.Context, db DB, database string, o CommitOptions) (Resul
 	if err != nil {
 		return Result{}, err
 	}
-	p := &program{message: o.Message, allowsEmpty: o.AllowEmpty, references: plainrules.AnswerOf(o.FollowReferences, o.NotReferences)}
-	return runOnCopy(ctx, db, p, database, func(op *operation, file *workingcopy.Copy) error {
-		err := op.withPlan(file, func() error { return file.Commit(op.submit, take) })
-		op.result.Notes = file.Notes()
-		if fault.Is(err, fault.ContractOwnerChanged) && len(op.result.Notes) > 0 {
-			op.session.Warn("the commit would change the schema:\n  " + strings.Join(op.result.Notes, "\n  "))
-		}
-		return err
+	return runOnCopy(ctx, db, o.program(), database, func(op *operation, file *workingcopy.Copy) error {
+		return op.commit(file, op.session.Submit, take, &op.result)
 	})
+}
+
+// CommitAll is Commit for all working copies of the folder. They are one change, of which all takes effect or nothing. There is a result for
+// each database. The first one has the warnings.
+func CommitAll(ctx context.Context, db DB, o CommitOptions) ([]Result, error) {
+	take, err := workingcopy.TakeOf(o.TakeBranch, o.TakeFile, o.KeepBoth)
+	if err != nil {
+		return nil, err
+	}
+
+	var results []Result
+	all, err := run(ctx, db, o.program(), func(op *operation) error {
+		files := op.set.Copies
+		results = make([]Result, len(files))
+		return op.set.CommitTogether(files, op.session.Submit, func(file *workingcopy.Copy, submit workingcopy.Submit) error {
+			result := &results[slices.Index(files, file)]
+			*result = Result{Database: file.Name, Path: file.File(), Tracked: true}
+			return op.commit(file, submit, take, result)
+		})
+	})
+	if err != nil || len(results) == 0 {
+		return nil, err
+	}
+	results[0].Warnings = all.Warnings
+	return results, nil
+}
+
+func (o CommitOptions) program() *program {
+	return &program{message: o.Message, allowsEmpty: o.AllowEmpty, references: plainrules.AnswerOf(o.FollowReferences, o.NotReferences)}
 }
 
 // Update brings the working copy of a database to the head of the branch, for example after a merge or a sync. If that needs a write,

@@ -87,9 +87,6 @@ func (a *Context) OpenWith(o repo.Options) (*repo.Repository, error) {
 	if _, err := a.openReal(o); err != nil {
 		return nil, err
 	}
-	if err := a.warnOfCountedBlocks(); err != nil {
-		return nil, err
-	}
 	if a.Invocation.Command().ShowsWaiting {
 		return a.OpenPresent()
 	}

@@ -44,7 +44,7 @@ func ShortText(s changelog.Sentence, used int) string {
 // A Format says what the first lines of a change have.
 type Format struct {
 	FullID  bool
-	Verbose bool // the number and the time of the block; nothing is shortened
+	Verbose bool // the number of the block; nothing is shortened
 }
 
 // Print prints a line for each sentence of a change. node and margin are the parts of a graph before the first line and the others.
@@ -53,9 +53,9 @@ func (f Format) Print(p *render.Printer, c Change, node, margin string) {
 	if f.FullID {
 		id = c.Block.String()
 	}
-	when := ""
+	when := p.Date(c.Newest.Time) + "  " // it does not count for the width, or too little room would be left for the sentence
 	if f.Verbose {
-		when = fmt.Sprintf("#%d  %s  ", c.Newest.Number, p.Date(c.Newest.Time))
+		when = fmt.Sprintf("#%d  %s", c.Newest.Number, when)
 	}
 	if len(c.Newest.Refs) > 0 {
 		refs = "(" + human.Clean(strings.Join(c.Newest.Refs, ", ")) + ")  "

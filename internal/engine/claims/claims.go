@@ -19,9 +19,10 @@ const (
 	typedKey    = 25
 	listKey     = 27
 	returnsKey  = 29
+	besideKey   = 31
 )
 
-// A Unit is a random id that the transactions of one SQL transaction, import, revert or restore share.
+// A Unit is a random id that the transactions of one command share, such as an import or a large commit.
 type Unit [16]byte
 
 // IsKnown tells whether the id is set.
@@ -38,6 +39,8 @@ type Set struct {
 
 	// ReplacesList tells that the transaction belongs to an import whose file has all rows of its tables.
 	ReplacesList bool
+	// IsBeside tells that the transaction is signed on a side branch only so that a merge brings its unit to another branch at once.
+	IsBeside bool
 }
 
 // Of reads the claims in the extensions of a transaction.
@@ -51,6 +54,7 @@ func Of(e wire.Extensions) Set {
 		IsTyped:  read[bool](e, typedKey),
 
 		ReplacesList: read[bool](e, listKey),
+		IsBeside:     read[bool](e, besideKey),
 	}
 }
 
@@ -59,7 +63,7 @@ func (s Set) Undoes() bool { return len(s.Reverts) > 0 || !s.Restores.IsZero() }
 
 // IsEmpty tells whether the set claims nothing.
 func (s Set) IsEmpty() bool {
-	return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 && len(s.Returns) == 0 && !s.IsTyped && !s.ReplacesList
+	return !s.Unit.IsKnown() && !s.Undoes() && len(s.Rows) == 0 && len(s.Returns) == 0 && !s.IsTyped && !s.ReplacesList && !s.IsBeside
 }
 
 // AddTo returns the extensions of a transaction with the claims added.
@@ -85,6 +89,9 @@ func (s Set) AddTo(e wire.Extensions) (_ wire.Extensions, err error) {
 	}
 	if s.ReplacesList {
 		values[listKey] = true
+	}
+	if s.IsBeside {
+		values[besideKey] = true
 	}
 
 	for key, value := range values {

@@ -66,7 +66,7 @@ type deployment struct {
 	replaces *int64 // the version that it was made from, if that must still be the active one
 }
 
-// deployInBlock gives a deployment a block of its own, so that a revert of the import's last block undoes only its rows.
+// deployInBlock gives a deployment a block of its own, so that a revert of the import can pass over a conversion of stored values.
 func (s *sender) deployInBlock(ctx context.Context, d deployment) error {
 	res, err := s.view.Deploy(ctx, s.Key, s.Branch, d.contract, d.source, repo.DeployOptions{Replaces: d.replaces})
 	if err != nil {

@@ -45,7 +45,7 @@ func mustLoad(t *testing.T, f *File, r *repo.Repository, o LoadOptions) Loaded {
 
 func TestAnInterruptedWholeImportLeavesNothing(t *testing.T) {
 	t.Run("replace", func(t *testing.T) { interruptWholeImport(t, func(o *LoadOptions) { o.Other = Replace }) })
-	t.Run("all or nothing", func(t *testing.T) { interruptWholeImport(t, func(o *LoadOptions) { o.AllOrNothing = true }) })
+	t.Run("default", func(t *testing.T) { interruptWholeImport(t, func(*LoadOptions) {}) })
 }
 
 func interruptWholeImport(t *testing.T, choose func(*LoadOptions)) {
@@ -87,32 +87,29 @@ func TestRevertTakesOneImportWhole(t *testing.T) {
 	const fillsACall = usualCall - emptyCall
 	r, o := books(t)
 	mustLoad(t, numbered(t, r, 1, 2, fillsACall), r, o)
+	before, err := r.Ledger().Block("HEAD")
+	if err != nil {
+		t.Fatal(err)
+	}
 	f := numbered(t, r, 3, 3+callsInBlock, fillsACall)
 	if loaded := mustLoad(t, f, r, o); loaded.Blocks != 2 {
 		t.Fatalf("%+v", loaded)
 	}
 
-	for _, c := range []struct {
-		rev   string
-		rows  int
-		warns bool
-	}{
-		{"HEAD", callsInBlock + 1, false},
-		{"HEAD~1", callsInBlock, true},
-		{"HEAD~1..HEAD", 1, false},
-	} {
-		res, err := r.Revert(t.Context(), o.Key, c.rev, repo.RevertOptions{DryRun: true})
+	const all = callsInBlock + 1
+	first := fmt.Sprint("#", before.Number+1)
+	for rev, rows := range map[string]int{"HEAD": all, first: all, "HEAD~1..HEAD": all, first + "..HEAD": 1} {
+		res, err := r.Revert(t.Context(), o.Key, rev, repo.RevertOptions{DryRun: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if res.Counts.Rows() != c.rows || (res.PartOf != "") != c.warns {
-			t.Errorf("%s reverts %d rows, as a part of %q", c.rev, res.Counts.Rows(), res.PartOf)
+		if res.Counts.Rows() != rows {
+			t.Errorf("%s reverts %d rows", rev, res.Counts.Rows())
 		}
 	}
 }
 
-// The pages replace a table without locking its branch. Its deletions then share a block with rows that may be refused.
-func TestAResumableImportDeletesNothingAfterARefusedRow(t *testing.T) {
+func TestAnImportThatReplacesIsWholeEvenIfResumable(t *testing.T) {
 	r, o := books(t)
 	const source = "DIALECT 2; CREATE TABLE file (id INTEGER PRIMARY KEY CHECK (id < 10), note TEXT);"
 	if _, err := r.Deploy(t.Context(), o.Key, "", "file", source); err != nil {

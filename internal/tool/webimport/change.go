@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -37,7 +36,7 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 		o := in.loadOptions()
 		o.Key, o.Charge = key, session.Upload
-		o.Resumable = true                                                          // the browser signs each call, which is too slow to lock the branch for, and may take longer than one run
+		o.Beside = file.Rows() > lockingRows || len(u.data) > lockingBytes
 		o.Progress = func(done int64) { u.percent.Store(100 * done / file.Rows()) } // Prepare refuses a file without rows
 		defer u.percent.Store(0)
 		var loaded importer.Loaded
@@ -46,7 +45,7 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 			return err
 		})
 		if err != nil {
-			return signing.Result{}, stopped(ctx, loaded, err)
+			return signing.Result{}, stopped(ctx, err)
 		}
 		if loaded.Waits {
 			warning = strings.TrimSpace(warning + " The producer of the branch has not answered yet, and can still refuse the import.")
@@ -93,15 +92,10 @@ func describePlan(plan sqlcontract.Plan) string {
 	return strings.TrimSpace(plan.String())
 }
 
-// stopped explains an import that has failed, with what it has stored until then.
-func stopped(ctx context.Context, loaded importer.Loaded, err error) error {
+// stopped explains an import that has failed.
+func stopped(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
-		err = fault.New(fault.TooManyRequests, "To continue, import the file again, but not with “Add all rows again”.", "the import takes too long")
-	}
-	if loaded.Calls > 0 {
-		err = fmt.Errorf("stopped with %s: %w", outcome(loaded), err)
-	} else if loaded.Deployed > 0 {
-		err = fmt.Errorf("the tables are set up, but no row is imported: %w", err)
+		err = fault.New(fault.TooManyRequests, "Divide the file, or import it with the command aergo import.", "nothing was imported, because the import takes too long")
 	}
 	return errorForPage(err)
 }

@@ -1,11 +1,14 @@
 package workingcopy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/engine/claims"
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -131,10 +134,14 @@ func (c *Copy) fateOf(db repo.Plain, commit signed) (f fate, err error) {
 	if err != nil {
 		return f, err
 	}
+	requestID, err := objectstore.ParseHash(cmp.Or(commit.Request, commit.Transaction))
+	if err != nil {
+		return f, err
+	}
 
 	for seen := map[objectstore.Hash]bool{}; !seen[id]; {
 		seen[id] = true
-		f, isKnown, err := c.set.fateOfTransaction(id)
+		f, isKnown, err := c.set.fateOfTransaction(id, requestID)
 		if f.isReplaced = len(seen) > 1; err != nil || isKnown {
 			return f, err
 		}
@@ -144,23 +151,28 @@ func (c *Copy) fateOf(db repo.Plain, commit signed) (f fate, err error) {
 			return fate{isDropped: !isReplaced, isReplaced: isReplaced}, err
 		}
 		id = successors[len(successors)-1]
+		requestID = id
 	}
 	return fate{isDropped: true}, nil
 }
 
 // fateOfTransaction looks for a transaction in the blocks and among the stored requests. A failure in a block does not decide its fate, because
 // a push signs an overtaken commit again.
-func (s *Set) fateOfTransaction(id objectstore.Hash) (f fate, isKnown bool, err error) {
+func (s *Set) fateOfTransaction(id, requestID objectstore.Hash) (f fate, isKnown bool, err error) {
 	found, err := s.r.Ledger().Find(id)
 	if err != nil && !fault.Is(err, fault.NoSuchObject) {
 		return f, false, err
 	}
 	hasRun := err == nil
+	if hasRun && claims.Of(found.Header.Extensions).IsBeside {
+		f, err := s.fateBeside(found)
+		return f, true, err
+	}
 	if hasRun && found.Receipt.Status == sqlcontract.StatusOK {
 		return fate{block: found.Block.ID, args: found.Args}, true, nil
 	}
 
-	q, err := request.Stored(s.r.Ledger(), id)
+	q, err := request.Stored(s.r.Ledger(), requestID)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return f, false, nil
 	}
@@ -176,7 +188,26 @@ func (s *Set) fateOfTransaction(id objectstore.Hash) (f fate, isKnown bool, err 
 			return f, false, err
 		}
 	}
-	return fate{isDropped: q.Refused != nil, request: id, members: q.Transactions()}, true, nil
+	return fate{isDropped: q.Refused != nil, request: requestID, members: q.Transactions()}, true, nil
+}
+
+// fateBeside is the fate of a commit that was signed on a side branch. It counts only if a merge has brought it. The version of the file is
+// that of the side branch, because the merge also has what others have written meanwhile.
+func (s *Set) fateBeside(found ledger.Found) (fate, error) {
+	if found.Block.MergeRecord.IsZero() {
+		return fate{isDropped: true}, nil
+	}
+	places, err := s.r.Ledger().Appearances(found.Id)
+	if err != nil {
+		return fate{}, err
+	}
+	for _, place := range places {
+		b, err := s.r.Ledger().History().Read(place.Block)
+		if err != nil || b.MergeRecord.IsZero() {
+			return fate{block: place.Block, args: found.Args}, err
+		}
+	}
+	return fate{}, fmt.Errorf("the side branch of transaction %s is missing", found.Id.Short())
 }
 
 // lineageOf returns a commit, and the transactions that plans have signed in its place.

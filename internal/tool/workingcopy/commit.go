@@ -268,7 +268,7 @@ func (c *Copy) announce(id objectstore.Hash, call repo.Call, own *patch) (err er
 			return err
 		}
 	}
-	c.Signed = append(c.Signed, signed{id.String(), call.IsGroup(), own})
+	c.Signed = append(c.Signed, signed{Transaction: id.String(), Request: c.set.jointRequest, Group: call.IsGroup(), Patch: own})
 	return c.set.save()
 }
 

@@ -14,6 +14,7 @@
 //	waiting.go       the work that waits for a push
 //	track.go         begins a working copy
 //	commit.go        signs the changes of a file
+//	commit_together.go  signs those of several files as one change
 //	behind.go        merges them into a branch that has changed since the base
 //	checkout.go      writes a version to a file
 //	medium.go        what differs between the kinds of working copies
@@ -88,9 +89,10 @@ type record struct {
 
 // signed is a commit.
 type signed struct {
-	Transaction string `json:"transaction"`     // empty if a merge has left nothing to sign
-	Group       bool   `json:"group,omitempty"` // it is the last of several
-	Patch       *patch `json:"patch,omitempty"` // nil if the transaction has the same changes
+	Transaction string `json:"transaction"`       // empty if a merge has left nothing to sign
+	Request     string `json:"request,omitempty"` // the id under which it waits, if other databases share the commit
+	Group       bool   `json:"group,omitempty"`   // it is the last of several
+	Patch       *patch `json:"patch,omitempty"`   // nil if the transaction has the same changes
 }
 
 func readRecords(dir string) (list []record, err error) {
@@ -129,7 +131,8 @@ type Set struct {
 	branch string // which commits go to, and files follow
 	queue  Queue  // of that branch
 
-	holdsBranch bool
+	holdsBranch  bool
+	jointRequest string // of the commit of several copies that is being signed
 }
 
 // Copy is a working copy.

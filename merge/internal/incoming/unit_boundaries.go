@@ -5,11 +5,8 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/sign"
-	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
-	"github.com/aergo-git/aergo-git/merge/internal/verdict"
 	"github.com/aergo-git/aergo-git/objectstore"
-	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // This file decides whether a step continues the unit of an earlier one. If both claim a unit id, the ids decide. Otherwise, as in the
@@ -109,31 +106,4 @@ func (w *Work) continuesTransaction(last, step *Step) (bool, error) {
 		}
 	}
 	return false, nil
-}
-
-// AreOneImport is ContinuesUnit for two adjacent calls outside a plan. source is the source text of their contract.
-func AreOneImport(source string, last, next Call) bool {
-	lastUnit := claims.Of(last.Header.Extensions).Unit
-	nextUnit := claims.Of(next.Header.Extensions).Unit
-	if lastUnit.IsKnown() && nextUnit.IsKnown() && lastUnit != nextUnit {
-		return false
-	}
-
-	actions := importactions.In(source)
-	stepOf := func(c Call) *Step {
-		step := &Step{Header: c.Header, Args: c.Args}
-		_, isGenerated := actions.Generated(c.Header.Action)
-		hasMostGas := c.Header.GasLimit == sqlcontract.MaxGas // an import also calls actions that the owner has rewritten
-		if verdict.MayBeImport(c.Header) && (isGenerated || hasMostGas) {
-			step.Class = Imported
-		}
-		return step
-	}
-	return last.Header.Account == next.Header.Account && continuesImport(stepOf(last), stepOf(next))
-}
-
-// A Call is a transaction with its arguments.
-type Call struct {
-	Header sqlcontract.Header
-	Args   map[string]any
 }

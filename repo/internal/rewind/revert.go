@@ -158,12 +158,20 @@ func (r *reverter) changedTables() (tables []*table, err error) {
 	return tables, err
 }
 
-// keepsRow reports whether a row records a version of a contract that is to stay. The rows of a plain database cannot be parted from its schema.
+// keepsRow reports whether a row records a version of a contract that is to stay, or a role that a new one has got with it. The rows of a
+// plain database cannot be parted from its schema.
 func (r *reverter) keepsRow(contract string, key []any) (bool, error) {
-	if !r.KeepsSchema || contract != contractsTable {
+	if !r.KeepsSchema || contract != contractsTable && contract != ledger.RoleContract {
 		return false, nil
 	}
 	name, _ := key[0].(string)
+	if contract == ledger.RoleContract {
+		_, err := r.l.Engine().ContractAt(r.Since.State, name)
+		if !fault.Is(err, fault.NotDeployed) {
+			return false, err
+		}
+	}
+
 	c, err := r.l.Engine().ContractAt(r.Last.State, name)
 	if fault.Is(err, fault.NotDeployed) {
 		return false, nil

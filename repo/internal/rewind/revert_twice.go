@@ -43,13 +43,16 @@ func (on Target) TakenBack(of Range) (ids []objectstore.Hash, err error) {
 	return on.addIndirectReverts(ids)
 }
 
-// withoutKeptDeploys removes the deploys of contracts from the ids of a range, so that no later merge takes them for reverted.
+// withoutKeptDeploys removes the deploys of contracts and their roles from the ids of a range, so that no later merge takes them for reverted.
 func (on Target) withoutKeptDeploys(of Range, ids []objectstore.Hash) ([]objectstore.Hash, error) {
 	undone := []objectstore.Hash{ids[0]} // it names the range
 	for _, id := range ids[1:] {
 		t, err := on.Ledger.Find(id)
 		if err != nil {
 			return nil, err
+		}
+		if t.Header.Contract == ledger.RoleContract {
+			continue
 		}
 		if t.Header.Kind != sqlcontract.KindDeploy {
 			undone = append(undone, id)

@@ -2,8 +2,8 @@ package data
 
 import (
 	"cmp"
-	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	ucli "github.com/urfave/cli/v2"
@@ -40,8 +40,7 @@ func ImportCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "update", Usage: "if a stored row has the same key and other values, replace its values; the file may have only some columns"},
 			&ucli.BoolFlag{Name: "append", Usage: "in a table without a key, add every row, even if an equal one is stored"},
 			&ucli.BoolFlag{Name: "replace", Usage: "make the table equal to the file: update rows, and delete those that the file lacks"},
-			&ucli.BoolFlag{Name: "all-or-nothing", Usage: "keep no row if the import fails or is interrupted; other calls on the branch wait meanwhile"},
-			&ucli.BoolFlag{Name: "in-parts", Usage: "let the rows arrive in parts, even with --replace or for another producer"},
+			&ucli.BoolFlag{Name: "in-parts", Usage: "let the rows arrive in parts, which stay after a failure; other writers go on meanwhile"},
 			&ucli.BoolFlag{Name: "dry-run", Usage: "show what would be stored, and write nothing"},
 			&ucli.BoolFlag{Name: "draft", Usage: "print the contract, and deploy nothing"},
 			&ucli.BoolFlag{Name: "original-headers", Usage: "let --draft keep every header, as an import does, also one such as Unit Price for unit_price"},
@@ -55,7 +54,8 @@ func ImportCommand(a *command.Context) *cmdline.Command {
 		},
 		Description: `Shows the columns of a file's tables with their types, first values and sums, and what the import
 changes or omits. After confirmation, the command creates the tables in a contract (a SQL schema),
-and loads the rows. To resume, repeat the command.
+and loads the rows. All of that takes effect, or nothing, and other writers of the branch wait
+meanwhile. With --in-parts, the rows before a failure stay, and the same command loads the rest.
 
 FILE is CSV, xlsx, JSON, JSON Lines, an SQLite database, or the plain output of pg_dump or dolt dump.
 If a value such as 1.200 or 03/04/2026 has two readings, the command asks, or names the flag that
@@ -128,7 +128,7 @@ func importMode(c *ucli.Context) (mode tables.Mode, err error) {
 // noteIdleFlags names the flags that say how to load rows, which --draft does not do. They are no error, because messages advise adding
 // --draft to a command that has them.
 func noteIdleFlags(a *command.Context, c *ucli.Context) {
-	for _, name := range []string{"skip", "update", "append", "replace", "all-or-nothing", "in-parts", "dry-run", "message"} {
+	for _, name := range []string{"skip", "update", "append", "replace", "in-parts", "dry-run", "message"} {
 		if c.IsSet(name) {
 			a.Note("--%s has no effect with --draft, which imports nothing.", name)
 		}
@@ -291,9 +291,6 @@ func importLoad(a *command.Context, c *ucli.Context, paths []string, choices imp
 	if err != nil {
 		return err
 	}
-	if c.Bool("in-parts") && c.Bool("all-or-nothing") {
-		return fault.New(fault.InvalidArgument, "Leave one of them out.", "--in-parts and --all-or-nothing cannot be used together")
-	}
 	mode, err := importMode(c)
 	if err != nil {
 		return err
@@ -302,7 +299,7 @@ func importLoad(a *command.Context, c *ucli.Context, paths []string, choices imp
 	user := &importUser{CommandDB: copies.CommandDB{A: a, R: sending.Sending(a, r), Branch: cmp.Or(c.String("branch"), r.Ledger().Current())}, mode: mode}
 	_, err = tables.ImportFiles(a.Ctx, user, paths, tables.ImportOptions{
 		Database: choices.Contract, Tables: choices.Tables, PrimaryKey: choices.Key, Types: choices.Types, Format: tables.Format(choices.Format),
-		Mode: mode, Resumable: !c.Bool("all-or-nothing"), InParts: c.Bool("in-parts"),
+		Mode: mode, InParts: c.Bool("in-parts"),
 	})
 	if errors.Is(err, errDryRun) {
 		a.Say("Dry run: nothing was imported.")
@@ -410,14 +407,18 @@ func (u *importUser) Load(load importer.Loader) (importer.Loaded, error) {
 		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
 	}
 
-	if loaded.Rows > 0 && err != nil && u.mode == tables.Append {
-		a.Note("%s of %d are loaded. With --append, the same command would store them again.", human.Plural(int(loaded.Rows), "row"), u.rows)
-	} else if loaded.Rows > 0 && errors.Is(err, context.Canceled) {
-		a.Note("%s of %d are loaded. Run the same command again to load the rest.", human.Plural(int(loaded.Rows), "row"), u.rows)
-	} else if stored := loaded.Rows + loaded.Updated; stored > 0 && err != nil {
-		a.Note("%s of %d are stored, and the next import skips them. To store nothing after an error, add --all-or-nothing.", human.Plural(int(stored), "row"), u.rows)
+	if stored := loaded.Rows + loaded.Updated; stored > 0 && err != nil {
+		err = fmt.Errorf("the import has stopped after %s of %d, which stay%s: %w", human.Plural(int(stored), "row"), u.rows, u.repeatAdvice(), err)
 	}
 	return loaded, err
+}
+
+// repeatAdvice says what the same command does with the rows that an import in parts has stored.
+func (u *importUser) repeatAdvice() string {
+	if u.mode == tables.Append {
+		return " (with --append, the same command would store them again)"
+	}
+	return " (the same command skips them)"
 }
 
 // importPlan shows what will be deployed and loaded for one contract.

@@ -59,7 +59,10 @@ func runPut(a *command.Context, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	r = sending.Sending(a, r)
+	r, err = sending.Sending(a, r).AsOneChange()
+	if err != nil {
+		return err
+	}
 	branch := c.String("branch")
 	if err := aergofs.Start(a.Ctx, r, key, branch); err != nil {
 		return err

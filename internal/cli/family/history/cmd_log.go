@@ -41,9 +41,9 @@ func LogCommand(a *command.Context) *cmdline.Command {
 		},
 		Action:   a.Action(runLog),
 		Everyday: 9, Completes: cmdline.Revisions,
-		Description: `Each change has one line, the newest first. All blocks of an import or a merge are one change, with
-the id of the last one. --verbose, --author and --json list single blocks. A..B prints what B has
-and A does not.
+		Description: `Each change has one line with its time, the newest first. All blocks of an import or a merge are one
+change, with the id of the last one. HEAD~1 is the change before HEAD. --verbose, --author and --json
+list single blocks. A..B prints what B has and A does not.
 
 Given a table, or a row's key, aergo log prints each row change: time, author, call, and old and new
 values. If a merge has signed a change again, it names the author and who merged, and --author matches

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"fmt"
 	"path/filepath"
 	"strings"
 
@@ -73,7 +74,7 @@ func runWhatIf(a *command.Context, c *ucli.Context) error {
 			return err
 		}
 		with.Without = t.ID
-		since = cmp.Or(since, t.Block.String()+"~1")
+		since = cmp.Or(since, fmt.Sprintf("%s#%d", t.Block, t.Number-1))
 	}
 	if _, before, ok := command.Beginning(r, since); ok {
 		since = cmp.Or(before, "#0")

@@ -16,12 +16,10 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/copies"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/tool/mergerules"
 	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
-	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/workcopy"
 )
 
@@ -38,8 +36,9 @@ func CommitCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "delete-all", Usage: "commit a file that has lost all its rows or tables"},
 		},
 		TakesMessage: true,
-		Description: `Signs the rows and the schema that have changed in each working copy. It reads a consistent
-snapshot, so the application may go on writing.
+		Description: `Signs the rows and the schema that have changed in the working copies. They are one change, of
+which all takes effect or nothing. It reads a consistent snapshot of each file, so the application
+may go on writing.
 
 If the branch has changed since the file was written, the file's changes are merged with it. The
 file gets the branch's rows with the next aergo pull, push or checkout. A conflict stops the commit,
@@ -92,21 +91,26 @@ func commitAll(a *command.Context, take workcopy.CommitOptions) (signed bool, er
 		return false, err
 	}
 
-	err = copies.EachTrackedDatabase(a, func(r *repo.Repository, name, _ string) error {
-		done, err := workcopy.Commit(a.Ctx, copies.NewSession(a, r), name, take)
+	results, err := workcopy.CommitAll(a.Ctx, copies.NewSession(a, opened), take)
+	if err != nil {
+		return false, err
+	}
+	for _, done := range results {
 		signed = signed || done.Changed
 		copies.NoteTableFiles(a, done.Notes)
-		if err != nil || !done.Migrated {
-			return rights.WithEditAdvice(a, err, name)
+		if !done.Migrated {
+			continue
 		}
 
-		database, err := mergerules.Read(a.Ctx, r, "", name)
-		if err == nil && len(database.Accepted) > 0 { // a new column may need a rule too
+		database, err := mergerules.Read(a.Ctx, opened, "", done.Database)
+		if err != nil {
+			return signed, err
+		}
+		if len(database.Accepted) > 0 { // a new column may need a rule too
 			noteProposedRules(a, database)
 		}
-		return err
-	})
-	return signed, err
+	}
+	return signed, nil
 }
 
 const (

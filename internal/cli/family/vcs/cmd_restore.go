@@ -24,7 +24,8 @@ import (
 func RestoreCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
 		Name: "restore", Usage: "bring rows back to a time or block, with a new block", ArgsUsage: "REV [CONTRACT|TABLE…]", Category: "history",
-		Flags:        withRestoreFlags(&ucli.BoolFlag{Name: "deleted", Usage: "only bring back deleted rows, and keep all present ones"}),
+		Flags: append(withRestoreFlags(&ucli.BoolFlag{Name: "deleted", Usage: "only bring back deleted rows, and keep all present ones"}),
+			&ucli.BoolFlag{Name: "in-parts", Usage: "give validators more rows than fit one block in parts, which stay after a failure"}),
 		Action:       a.Action(runRestore),
 		TakesMessage: true, Rights: sending.Fetches, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
 		Description: `Gives the rows of a branch the values that they had at REV, which is a block, a tag or a time. It
@@ -54,6 +55,7 @@ func runRestore(a *command.Context, c *ucli.Context) error {
 	}
 	dry := c.Bool("dry-run")
 	o := repo.RestoreOptions{Into: cmp.Or(c.String("into"), r.Ledger().Current()), Only: c.Args().Tail(), Deleted: c.Bool("deleted"), DryRun: dry || !c.Bool("yes")}
+	o.InParts = c.Bool("in-parts")
 	if rev, err = fetchBeforeRestore(a, r, rev, o.Into); err != nil {
 		return err
 	}
@@ -153,6 +155,9 @@ func confirmedRestore(res repo.RestoreResult, o repo.RestoreOptions) string {
 	words := append([]string{"aergo", "restore", res.To.ID.Short()}, o.Only...)
 	if o.Deleted {
 		words = append(words, "--deleted")
+	}
+	if o.InParts {
+		words = append(words, "--in-parts")
 	}
 	return strings.Join(slicesx.Map(append(words, "--into", o.Into, "--yes"), human.ShellWord), " ")
 }

@@ -26,8 +26,9 @@ func RevertCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "keep-schema", Usage: "revert the rows of a block that has also changed a schema"}),
 		Action:       a.Action(runRevert),
 		TakesMessage: true, Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
-		Description: `Creates a block that undoes the row changes of an earlier block. A..B reverts the blocks of B that
-are not in A. The last block of an import, revert or restore stands for all blocks with its rows.
+		Description: `Undoes the rows of an earlier change, which is one line of aergo log. Any block of an import or
+another large change stands for all of it. The tables and columns that an import has made stay.
+A..B reverts the blocks of B that are not in A. All of a revert takes effect, or nothing.
 
 If a cell has changed again since the block that you revert, aergo revert reports a conflict and
 creates no block. A counter column (MERGE RULE DELTA) is an exception: the reverted change is
@@ -110,9 +111,6 @@ func fetchBeforeRevert(a *command.Context, r *repo.Repository, rev string, o rep
 func sayReverted(a *command.Context, res repo.RevertResult, rev, into string, dry bool) error {
 	if len(res.Conflicts) > 0 {
 		a.Status = 1
-	}
-	if res.PartOf != "" {
-		a.Note("Warning: block %s may be only a part of an import or another large change. To see all of its blocks: aergo log %s", res.Of.Short(), res.PartOf)
 	}
 	if a.JSON {
 		return a.Emit(jsonview.RevertOf(res))

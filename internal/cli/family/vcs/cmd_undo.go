@@ -7,14 +7,13 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
-	"github.com/aergo-git/aergo-git/internal/cli/shared/merging"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
 func UndoCommand(a *command.Context) *cmdline.Command {
 	return &cmdline.Command{
-		Name: "undo", Usage: "remove your newest blocks from a branch", ArgsUsage: "[N|REV]", Category: "history",
+		Name: "undo", Usage: "remove your newest changes from a branch", ArgsUsage: "[N|REV]", Category: "history",
 		Flags: []ucli.Flag{&ucli.StringFlag{Name: "into", Usage: "on branch `B`, not the current one"}},
 		Action: func(c *ucli.Context) error {
 			n, rev := 1, ""
@@ -36,17 +35,13 @@ func UndoCommand(a *command.Context) *cmdline.Command {
 			}
 			sayUndone(a, res)
 			a.Done("The head of %s is now block %s; before it was %s. To bring the blocks back: aergo branch NAME %s", res.Branch, res.To.Short(), res.From.Short(), res.From.Short())
-			if !res.BeforeImport.IsZero() {
-				a.Note("Warning: the first part of an import stays on %s. To remove it too: aergo undo %s%s", res.Branch, res.BeforeImport.Short(), merging.IntoFlag(a, res.Branch))
-			}
 			return a.Document(jsonview.UndoOf(res))
 		},
 		Completes: cmdline.Revisions, Copies: cmdline.MustFollow,
-		Description: `Removes the last block, the last N blocks, or all blocks after REV, and prints a command that
-restores them. You must have produced the blocks and signed everything in them. The blocks must
-never have been shared, and be in no other branch, tag, merge or cherry-pick. If the N blocks
-end inside an import, its other rows are undone too. The same holds for a merge or cherry-pick that
-has made several blocks to restate edits.
+		Description: `Removes the last change, the last N changes, or all changes after REV, and prints a command that
+restores them. A change is one line of aergo log, such as all blocks of an import or a merge. You
+must have produced its blocks and signed everything in them. They must never have been shared, and
+be in no other branch, tag, merge or cherry-pick.
 
 aergo undo also reverses your merge or cherry-pick of other people's work, a fast-forward and a pull,
 if you have not published the result. For any other block, use aergo revert.`,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
+	"github.com/aergo-git/aergo-git/internal/cli/shared/rights"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/cli/shared/signing"
 	"github.com/aergo-git/aergo-git/internal/engine/plainrules"
@@ -52,7 +53,10 @@ func (u *Session) Submit(call repo.Call) (repo.Result, error) {
 	if fault.Is(err, fault.ContractOwnerChanged) {
 		signing.AdviseProposal(u.A, fault.Of(err), call.Branch, call.Contract)
 	}
-	return res, err
+	if call.IsJoint() { // the error names the database that has refused
+		return res, err
+	}
+	return res, rights.WithEditAdvice(u.A, err, call.Contract)
 }
 
 func (u *Session) RequireBlock(revision, _ string) error {

@@ -30,7 +30,7 @@ func SubmitCall(a *command.Context, r *repo.Repository, key crypto.Signer, call 
 	}
 	var report sqlcontract.Report
 	r.Observe(report.Observe)
-	name := call.Contract
+	name := call.Subject()
 	isAction := !sqlcontract.IsTyped(call.Action) && call.Action != ""
 	if isAction { // otherwise the user has just typed the statement
 		name += "." + call.Action
@@ -186,6 +186,9 @@ func CallReadOnly(a *command.Context, r *repo.Repository, rev string, call repo.
 // changeText says what a call has changed, and how that was signed.
 func changeText(call repo.Call, res repo.Result, subject string) string {
 	text := human.ChangeSummaryAfter(subject, res.Changes)
+	if call.IsJoint() {
+		return human.Plural(int(res.Receipt.Changed), "row") + " changed"
+	}
 	if call.IsSplit() {
 		return human.Plural(int(res.Receipt.Changed), "row") + " changed, signed in several parts"
 	}

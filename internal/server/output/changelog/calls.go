@@ -3,7 +3,6 @@ package changelog
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
@@ -85,10 +84,9 @@ func (b *blockCalls) classify(position int) (Change, error) {
 	if err != nil {
 		return Change{}, err
 	}
-	signed, removes := timeOf(h.Created), strings.HasPrefix(h.Action, "remove_")
 	c := Change{
 		person: cmp.Or(admin, h.Account), message: h.Message(), contract: h.Contract, calls: 1,
-		failed: b.receipts[position].Status != sqlcontract.StatusOK, signed: span{signed, signed, removes, removes},
+		failed: b.receipts[position].Status != sqlcontract.StatusOK,
 	}
 
 	switch {

@@ -2,7 +2,6 @@ package changelog
 
 import (
 	"slices"
-	"time"
 
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
@@ -46,16 +45,9 @@ type Change struct {
 	rows   rowCounts
 	schema []sqlcontract.SchemaChange
 	origin string // the file from which a deploy has drafted its tables
-	signed span
 
 	source   objectstore.Hash // of a merge
 	excluded int              // calls that a merge has left out
-}
-
-// span describes the first and the last call of a change.
-type span struct {
-	first, last               time.Time // when they were signed
-	firstRemoves, lastRemoves bool
 }
 
 // rowCounts has the numbers of changed rows.
@@ -119,26 +111,5 @@ func (c Change) followedBy(later Change) Change {
 	c.excluded += later.excluded
 	c.rows = c.rows.plus(later.rows)
 	c.schema = slices.Concat(c.schema, later.schema)
-	c.signed.last, c.signed.lastRemoves = later.signed.last, later.signed.lastRemoves
 	return c
-}
-
-// continuesImport reports whether the calls of a block belong to the import of the block before it.
-func (c Change) continuesImport(earlier Change) bool {
-	if c.kind != imported || !c.isAlike(earlier) {
-		return false
-	}
-	if c.signed.first.Equal(earlier.signed.last) { // an import gives all its calls one time
-		return true
-	}
-
-	// Release 1.1 gave each call its own time. Like today's, its imports remove rows last.
-	hasSeveralTimes := !c.signed.first.Equal(c.signed.last) || !earlier.signed.first.Equal(earlier.signed.last)
-	beginsAgain := earlier.signed.lastRemoves && !c.signed.firstRemoves
-	beginsToRemove := !earlier.signed.lastRemoves && c.signed.firstRemoves
-	return (hasSeveralTimes || beginsToRemove) && !beginsAgain && c.followsSoon(earlier)
-}
-
-func (c Change) followsSoon(earlier Change) bool {
-	return c.signed.first.Sub(earlier.signed.last).Abs() <= maxPause
 }

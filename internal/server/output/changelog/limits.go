@@ -1,9 +1,7 @@
 package changelog
 
-import "time"
-
 const (
-	// maxBlocks is how many blocks a page reads. An import or a merge with more blocks continues on the next page.
+	// maxBlocks is how many blocks a page reads. It reads on until the end of their last change.
 	maxBlocks = 240
 
 	// maxLeaves is how many leaves of change lists a page reads to count rows by table. A leaf has up to some hundred rows. The other
@@ -15,9 +13,6 @@ const (
 
 	// maxNames is how many tables, or changes of a schema, a sentence lists.
 	maxNames = 3
-
-	// maxPause is the longest time between two steps of one import.
-	maxPause = 5 * time.Second
 
 	// cachedBlocks is how many described blocks a server keeps.
 	cachedBlocks = 2048

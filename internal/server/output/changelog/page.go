@@ -12,7 +12,7 @@ import (
 	"github.com/aergo-git/aergo-git/repo"
 )
 
-// A Line is one block, or all blocks of one import or merge.
+// A Line is one block, or all blocks of one command, such as an import or a merge.
 type Line struct {
 	Block   objectstore.Hash   // the newest one
 	Parents []objectstore.Hash // the blocks of later lines, or blocks after the page
@@ -21,7 +21,7 @@ type Line struct {
 	Time    time.Time
 
 	content
-	branch branch.ID
+	continues bool // its change has begun before its oldest block
 }
 
 // Excludes reports whether the line is a merge that has left out a call.
@@ -83,7 +83,8 @@ func (r *Reader) Page(ctx context.Context, q Query) (Page, error) {
 		for _, parent := range b.Parents {
 			unread[parent] = true
 		}
-		if read++; read == maxBlocks {
+		read++
+		if read >= maxBlocks && !slices.ContainsFunc(p.lines, func(l Line) bool { return l.continues && unread[l.Parents[0]] }) {
 			break
 		}
 	}
@@ -129,11 +130,7 @@ func (p *pager) add(b branch.Block) (fits bool, err error) {
 		return true, nil
 	}
 
-	countsRows := b.Changes.Count <= p.leaves
-	if countsRows {
-		p.leaves -= b.Changes.Count
-	}
-	content, err := p.contentOf(b, countsRows)
+	content, err := p.countedContent(b)
 	if err != nil {
 		return false, err
 	}
@@ -143,13 +140,22 @@ func (p *pager) add(b branch.Block) (fits bool, err error) {
 		return true, nil
 	}
 	mayJoin := !p.EveryBlock && len(children) == 1 && len(p.refs[b.ID]) == 0
-	if mayJoin && children[0].join(b, content) {
-		return true, nil
+	if mayJoin && children[0].continuesWith(b) {
+		return true, p.join(children[0], b, content)
 	}
 	if len(p.lines) == p.Lines {
 		return false, nil
 	}
 	return true, p.addLine(b, content)
+}
+
+// countedContent describes a block, with its rows by table as long as the pager may read leaves.
+func (p *pager) countedContent(b branch.Block) (content, error) {
+	countsRows := b.Changes.Count <= p.leaves
+	if countsRows {
+		p.leaves -= b.Changes.Count
+	}
+	return p.contentOf(b, countsRows)
 }
 
 // childrenOf returns the lines that follow a block.
@@ -172,14 +178,17 @@ func (p *pager) bypass(b branch.Block, children []*Line) {
 	p.refs[parent] = append(p.refs[parent], p.refs[b.ID]...)
 }
 
-func (p *pager) addLine(b branch.Block, c content) error {
+func (p *pager) addLine(b branch.Block, c content) (err error) {
 	c.changes = slices.Clone(c.changes)
-	line := Line{Block: b.ID, Parents: slices.Clone(b.Parents), Branch: b.Branch.Short(), Refs: p.refs[b.ID], Time: timeOf(b.Time), content: c, branch: b.Branch}
+	line := Line{Block: b.ID, Parents: slices.Clone(b.Parents), Branch: b.Branch.Short(), Refs: p.refs[b.ID], Time: timeOf(b.Time), content: c}
 	if name, isNamed := p.names.Branches[b.Branch]; isNamed {
 		line.Branch = name
 	}
-	if c.changes[0].kind == merged && !p.EveryBlock {
-		if err := p.skipSideBranch(&line); err != nil {
+	if !p.EveryBlock {
+		if line.continues, err = p.whole.Continues(b); err != nil {
+			return err
+		}
+		if err := p.skipSideBranch(&line, b); err != nil {
 			return err
 		}
 	}
@@ -187,9 +196,34 @@ func (p *pager) addLine(b branch.Block, c content) error {
 	return nil
 }
 
-// skipSideBranch leads the line of a merge to the branch that was asked for, if the merge has restated it on a side branch first.
+// skipSideBranch leaves out the blocks of a side branch that has only carried the change of a line to its branch.
+func (p *pager) skipSideBranch(line *Line, b branch.Block) error {
+	if line.IsMerge() {
+		return p.skipRestating(line)
+	}
+	lands, err := p.whole.Lands(b)
+	if err != nil || !lands {
+		return err
+	}
+
+	head, err := p.whole.History().Read(b.Parents[1])
+	if err != nil {
+		return err
+	}
+	side, err := p.whole.ChangeUpTo(head)
+	if err != nil {
+		return err
+	}
+	for _, part := range side {
+		p.inner[part.ID] = true
+	}
+	line.Parents = line.Parents[:1]
+	return nil
+}
+
+// skipRestating leads the line of a merge to the branch that was asked for, if the merge has restated it on a side branch first.
 // All that arrives from there is in the rows of the line.
-func (p *pager) skipSideBranch(line *Line) error {
+func (p *pager) skipRestating(line *Line) error {
 	history := p.view.History()
 	join, err := history.Read(line.changes[0].source)
 	if err != nil {
@@ -226,75 +260,44 @@ func (p *pager) skipSideBranch(line *Line) error {
 	return nil
 }
 
-// join adds the block before a line to it, if both belong to one import or one merge.
-func (l *Line) join(b branch.Block, earlier content) bool {
-	if b.ID != l.Parents[0] || b.Branch != l.branch || l.more+earlier.more > 0 {
-		return false
-	}
-	isJoined := l.joinMerge(b, earlier) || l.joinImport(earlier) || l.joinSetup(earlier)
-	if isJoined {
-		l.Parents[0] = b.Parents[0]
-	}
-	return isJoined
+// continuesWith reports whether a block is the next older one of the line's change.
+func (l Line) continuesWith(b branch.Block) bool { return l.continues && b.ID == l.Parents[0] }
+
+// join adds the next older block of its change to a line.
+func (p *pager) join(l *Line, b branch.Block, earlier content) (err error) {
+	l.Parents[0] = b.Parents[0]
+	l.content = earlier.followedBy(l.content)
+	l.continues, err = p.whole.Continues(b)
+	return err
 }
 
-// joinMerge adds an earlier step of the line's merge. All blocks of one merge have the same time, or else the same source.
-func (l *Line) joinMerge(b branch.Block, earlier content) bool {
-	last := &l.changes[0]
-	if last.kind != merged || !earlier.isOfMerge {
-		return false
-	}
-	isStep := timeOf(b.Time).Equal(l.Time) && len(b.Parents) == 1
-	if !isStep && earlier.changes[0].source != last.source {
-		return false
-	}
-
-	for _, c := range earlier.changes {
-		*last = last.followedBy(c)
-	}
-	return true
-}
-
-// joinImport adds earlier calls of the line's import. The line may also be the deploy with which the import of a database adds its
-// indexes and rules after the rows.
-func (l *Line) joinImport(earlier content) bool {
-	calls := earlier.changes[len(earlier.changes)-1]
-	before := earlier.changes[:len(earlier.changes)-1]
-	if calls.kind != imported || !prepare(before, calls) {
-		return false
-	}
-
-	first := l.changes[0]
-	switch {
-	case first.continuesImport(calls):
-		l.changes[0] = calls.followedBy(first)
-		l.changes = slices.Concat(before, l.changes)
-	case len(l.changes) == 1 && first.kind == deployed && !first.changesColumns() && first.hasOriginOf(calls) && first.followsSoon(calls):
-		l.changes = slices.Concat(earlier.changes, l.changes)
-	default:
-		return false
-	}
-	return true
-}
-
-// joinSetup adds the deploy with which the line's import or file has begun.
-func (l *Line) joinSetup(earlier content) bool {
-	first := l.changes[0]
-	if !first.needsSetup() || !prepare(earlier.changes, first) {
-		return false
-	}
-	l.changes = slices.Concat(earlier.changes, l.changes)
-	return true
-}
-
-// prepare reports whether some changes are nothing but a deploy for the calls after them, and the roles of its contract.
-func prepare(changes []Change, calls Change) bool {
-	for i, c := range changes {
-		isDeploy := i == 0 && c.kind == deployed && c.hasOriginOf(calls)
-		isRole := i > 0 && c.kind == granted && c.contract == calls.contract
-		if c.failed || !isDeploy && !isRole || !calls.followsSoon(c) {
-			return false
+// followedBy returns what a block has done together with the later blocks of its change.
+func (c content) followedBy(later content) content {
+	all := content{changes: slices.Concat(c.changes, later.changes), more: c.more + later.more, isOfMerge: later.isOfMerge}
+	if c.isOfMerge { // one sentence says all about a merge or a cherry-pick, whatever it has restated
+		lead := slices.IndexFunc(all.changes, func(c Change) bool { return c.kind == picked })
+		if later.changes[0].kind == merged {
+			lead = len(c.changes)
+		}
+		if lead >= 0 {
+			return content{changes: []Change{sumOf(all.changes, lead)}, isOfMerge: true}
 		}
 	}
-	return true
+
+	if seam := len(c.changes); all.changes[seam-1].isAlike(all.changes[seam]) {
+		all.changes[seam-1] = all.changes[seam-1].followedBy(all.changes[seam])
+		all.changes = slices.Delete(all.changes, seam, seam+1)
+	}
+	return all
+}
+
+// sumOf returns the change at an index, with the calls and rows of all.
+func sumOf(changes []Change, lead int) Change {
+	sum := changes[lead]
+	for i, c := range changes {
+		if i != lead {
+			sum = sum.followedBy(c)
+		}
+	}
+	return sum
 }

@@ -93,8 +93,13 @@ func (r *Reader) readContent(b branch.Block, countsRows bool) (content, error) {
 		}
 	}
 
+	lands, err := r.whole.Lands(b)
+	if err != nil {
+		return content{}, err
+	}
+
 	switch {
-	case !b.MergeRecord.IsZero():
+	case !b.MergeRecord.IsZero() && !lands:
 		change, err := r.mergeIn(calls, positions)
 		return content{changes: []Change{change}, isOfMerge: true}, err
 	case len(positions) == 0 && r.filter != nil:

@@ -83,14 +83,6 @@ func (b *blockCalls) versionsAround(position int) (before, after *sqlcontract.Co
 	return before, after, err
 }
 
-// changesColumns reports whether a deploy adds, drops or alters a table or a column.
-func (c Change) changesColumns() bool {
-	return slices.ContainsFunc(c.schema, func(s sqlcontract.SchemaChange) bool {
-		addsOrDropsTable := strings.HasPrefix(s.What, "table ") && s.Sign != "~"
-		return addsOrDropsTable || strings.HasPrefix(s.What, "column ") || strings.HasPrefix(s.What, "primary key ")
-	})
-}
-
 // schemaPhrases returns what a deploy has done, such as "added the column note to item".
 func (w Words) schemaPhrases(c Change) (phrases []string) {
 	isNew := len(c.schema) > 0 && c.schema[0].Sign == "+" && c.schema[0].Table == "" && isWhole(c.schema[0])

@@ -45,8 +45,8 @@ func (s *Stream) Add(b branch.Block) (finished []Line, begins bool, err error) {
 		return nil, false, err
 	}
 	mayJoin := !s.EveryBlock && isAwaited && !hasOtherChild && len(s.refs[b.ID]) == 0
-	if mayJoin && s.lines[0].join(b, content) {
-		return nil, false, nil
+	if mayJoin && s.lines[0].continuesWith(b) {
+		return nil, false, s.join(&s.lines[0], b, content)
 	}
 
 	finished = s.Finish()
@@ -64,26 +64,4 @@ func (s *Stream) Finish() []Line {
 	}
 	s.lines = nil
 	return finished
-}
-
-// JoinsAny reports whether two of the newest blocks in the first-parent history of head share a line.
-func (r *Reader) JoinsAny(head objectstore.Hash, blocks int) (bool, error) {
-	stream, err := r.NewStream(false)
-	if err != nil {
-		return false, err
-	}
-	for b, err := range r.view.History().Walk(true, head) {
-		if err != nil || blocks == 0 {
-			return false, err
-		}
-		_, begins, err := stream.Add(b)
-		if err != nil {
-			return false, err
-		}
-		if !begins {
-			return true, nil
-		}
-		blocks--
-	}
-	return false, nil
 }

@@ -121,8 +121,8 @@ func (v *visit) pastChangeOf(b ledger.BlockInfo) (past pastChange, err error) {
 			return past, err
 		}
 	}
-	if len(c.Rows) > 0 {
-		past.Revert, err = v.revertAddress(on, span.Rows)
+	if len(c.Rows) > 0 && span.WritesRows() {
+		past.Revert, err = v.revertAddress(on, span.Block)
 	}
 	return past, err
 }

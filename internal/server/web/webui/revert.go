@@ -4,13 +4,13 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/internal/server/output/jsonview"
 	"github.com/aergo-git/aergo-git/internal/server/web/webui/edit"
 	"github.com/aergo-git/aergo-git/ledger"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -107,14 +107,13 @@ func (v *visit) revertMessage(res repo.RevertResult) (string, error) {
 	return "Revert: " + human.Subject(message), nil
 }
 
-// revertAddress returns the address of the page that reverts adjacent blocks on a branch, or "" if the visitor cannot sign that.
-func (v *visit) revertAddress(on string, blocks []branch.Block) (string, error) {
+// revertAddress returns the address of the page that reverts the change of a block on a branch, or "" if the visitor cannot sign that.
+func (v *visit) revertAddress(on string, block objectstore.Hash) (string, error) {
 	mayRevert, err := v.mayRevertOn(on)
-	if err != nil || !mayRevert || len(blocks) == 0 {
+	if err != nil || !mayRevert {
 		return "", err
 	}
-	since, last := blocks[0].Parents[0], blocks[len(blocks)-1].ID
-	return address(v.Place+"/revert/"+since.String()+".."+last.String(), url.Values{}, on), nil
+	return address(v.Place+"/revert/"+block.String(), url.Values{}, on), nil
 }
 
 // transactionRevertAddress is revertAddress for one transaction.

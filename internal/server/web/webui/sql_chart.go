@@ -108,7 +108,7 @@ func (v *visit) queryHistory(result Table) (chart.Table, int, error) {
 	samples := min(blocks, historySamples)
 	for i := range samples {
 		back := i * (blocks - 1) / max(samples-1, 1)
-		row, err := v.historyRow(fmt.Sprint(result.Block, "~", back), result.Columns)
+		row, err := v.historyRow(fmt.Sprint(result.Block, "#", blocks-1-back), result.Columns)
 		if err != nil {
 			return chart.Table{}, 0, err
 		}

@@ -68,7 +68,7 @@ func (v *visit) addChangeOf(data *TransactionPage, t ledger.TransactionInfo) err
 	switch {
 	case len(t.Changes) == 0 || header.Kind == sqlcontract.KindDeploy:
 	case merge.MayBeImport(header) && span.IsImport():
-		data.Revert, err = v.revertAddress(on, span.Rows)
+		data.Revert, err = v.revertAddress(on, span.Block)
 	default:
 		data.Revert, err = v.transactionRevertAddress(on, t)
 	}
