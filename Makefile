@@ -174,8 +174,9 @@ vulnerabilities: ## known vulnerabilities in the Go code that the programs call;
 	go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB) ./cmd/...
 
 KILLS ?= 1000
-kills: $(LATEST_RELEASE)/bin/aergo ## a server is killed under transfers and a job queue, for SOAK; the machine that writes to an S3 engine is killed and replaced, KILLS times
+kills: $(LATEST_RELEASE)/bin/aergo ## a server is killed under transfers and a job queue, for SOAK; imports of 300,000 rows are killed; the machine that writes to an S3 engine is killed and replaced, KILLS times
 	AERGO_SOAK=$(SOAK) AERGO_LATER_RELEASES=$(LATEST_RELEASE) go test -count=1 -timeout 6h -run 'TestTransfersAndJobs' -v ./internal/cli
+	AERGO_SOAK=$(SOAK) go test -count=1 -timeout 6h -run 'TestKilledImports' -v ./internal/cli
 	AERGO_KILLS=$(KILLS) go test -count=1 -timeout 6h -run 'TestKilledMachinesAreReplaced' -v ./repo
 
 # It needs minio, nginx, slapd, prometheus, promtool and openssl, and root on Linux, to mount a small tmpfs.
