@@ -232,9 +232,6 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 	if !keepsCollation {
 		actions = append(actions, setNote(collationNote, next.Collation))
 	}
-	if k, isNeeded := t.newTypeCheck(&next); isNeeded { // the change of the type removes the old one
-		actions = append(actions, k.add())
-	}
 	if value := optionalExpression(t.Defaults[c.Name]); value != nil {
 		actions = slices.Concat([]string{"DROP DEFAULT"}, actions, d.defaultActions(&next, value))
 	}
@@ -246,7 +243,11 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 		if q != nil && (q.Identity || q.keys != nil && largest[next.Type.Type] != 0) {
 			q.setType(next.Type.Type)
 		}
-		if d.alterColumn(t, c, actions...); using != "" {
+		d.alterColumn(t, c, actions...) // which removes the old type check
+		if k, isNeeded := t.newTypeCheck(&next); isNeeded {
+			d.alterTable(t, k.add())
+		}
+		if using != "" {
 			d.convertRows(t)
 		}
 	})
