@@ -224,7 +224,7 @@ func (d *ddl) changeType(t *Table, c *pgsql.Column, n *ast.ColumnDef) {
 	using := d.conversion(t, c, &next, n.RawDefault)
 	s.checkRetyped(t, &next)
 	if using == "" && next.Type == c.Type && keepsCollation {
-		d.addTypeCheck(t, c.Name) // a table of an earlier release lacks it
+		d.renewTypeCheck(t, c.Name) // a table of an earlier release lacks it, and a merge can bring new labels
 		return
 	}
 	sql, note := s.columnType(next.Type)

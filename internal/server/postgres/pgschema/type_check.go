@@ -78,17 +78,20 @@ func (t *Table) storesConstraint(stored string) bool {
 	return slices.ContainsFunc(t.Constraints, hasName)
 }
 
-// addTypeCheck gives a column that lacks its type check one, and checks the stored rows.
-func (d *ddl) addTypeCheck(t *Table, column string) {
+// renewTypeCheck gives a column the check for its present type, unless it has that, and checks the stored rows.
+func (d *ddl) renewTypeCheck(t *Table, column string) {
 	t = d.fresh(t)
-	if _, has := t.typeChecks[column]; has {
+	c := t.column(column)
+	old, hasOne := t.typeChecks[column]
+	k, isNeeded := t.newTypeCheck(c)
+	if !isNeeded || old.body == k.body {
 		return
 	}
-	c := t.column(column)
-	if k, isNeeded := t.newTypeCheck(c); isNeeded {
-		d.alterTable(t, k.add())
-		d.validate(t.violated("23514", "", column, "column %q of relation %q contains values that are not of type %s", column, t.Name, c.Type))
+	if hasOne {
+		d.alterTable(t, old.drop())
 	}
+	d.alterTable(t, k.add())
+	d.validate(t.violated("23514", "", column, "column %q of relation %q contains values that are not of type %s", column, t.Name, c.Type))
 }
 
 // detachTypeCheck drops the type check of a column, if it has one. restore adds that for the type which the column has by then.
@@ -98,5 +101,5 @@ func (d *ddl) detachTypeCheck(t *Table, column string) (restore func()) {
 		return func() {}
 	}
 	d.alterTable(t, k.drop())
-	return func() { d.addTypeCheck(t, column) }
+	return func() { d.renewTypeCheck(t, column) }
 }

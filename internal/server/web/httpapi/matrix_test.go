@@ -214,7 +214,7 @@ func TestMissingRole(t *testing.T) {
 	w := m.ask("wanda", `POST /calls {"contract":"shop","action":"sell","args":{"sku":"tea","n":1}}`)
 	var got struct{ Code, Next string }
 	want := "aergo grant cashier --contract shop --to " + string(accountOf("wanda"))
-	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || got.Code != "AG0402" || !strings.HasSuffix(got.Next, want) {
+	if err := json.Unmarshal(w.Body.Bytes(), &got); err != nil || w.Code != http.StatusUnprocessableEntity || got.Code != "AG0402" || !strings.HasSuffix(got.Next, want) {
 		t.Errorf("%v %+v, want %s", err, got, want)
 	}
 }

@@ -31,7 +31,7 @@ func TestReceive(t *testing.T) {
 		{"alice", `POST /in/nowhere.receive {"order":1}`, "", 403, "AG0501", false},
 		{"bob", `POST /in/shop.receive {"order":1}`, "", 404, "AG0501", false}, // he has no role
 	} {
-		w := m.ask(c.who, c.what, "Content-Type: application/json", "Webhook-Id: "+c.id)
+		w := m.ask(c.who, c.what, "Content-Type: application/cloudevents+json", "Webhook-Id: "+c.id)
 		var got struct {
 			Status, Code string
 			Repeated     bool
