@@ -114,7 +114,7 @@ type CommitOptions struct {
 	AllowEmpty bool   // commit a file that has become empty, which deletes the whole database on the branch (--delete-all)
 
 	// If columns look like references to a row, but have no foreign key, KeepBoth needs one of these two answers.
-	FollowReferences bool // they follow the row to its new key (--follow-references)
+	FollowReferences bool // they follow the row to its new key (--yes)
 	NotReferences    bool // they keep their values (--not-references)
 }
 

@@ -31,7 +31,6 @@ func CommitCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "ours", Usage: "in a conflict, take the values of the branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "in a conflict, take the values of the file"},
 			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the file"},
-			copies.FollowReferencesFlag(),
 			copies.NotReferencesFlag(),
 			&ucli.BoolFlag{Name: "delete-all", Usage: "commit a file that has lost all its rows or tables"},
 		},

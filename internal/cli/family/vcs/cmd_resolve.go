@@ -26,7 +26,6 @@ func ResolveCommand(a *command.Context) *cmdline.Command {
 			&ucli.BoolFlag{Name: "ours", Usage: "take the values of this branch"},
 			&ucli.BoolFlag{Name: "theirs", Usage: "take the values of the source branch"},
 			&ucli.BoolFlag{Name: "both", Usage: "keep two new rows: join them if they have one UNIQUE value, and otherwise renumber that of the source"},
-			copies.FollowReferencesFlag(),
 			copies.NotReferencesFlag(),
 			&ucli.BoolFlag{Name: "drop-sums", Usage: "take one side of a column with MERGE RULE DELTA, and discard the change of the other side"},
 			&ucli.StringFlag{Name: "where", Usage: "with --ours or --theirs: only the conflicts that meet an SQL `CONDITION` on conflicts()"},
@@ -54,7 +53,7 @@ If each side has a new row, --both loses neither. Two rows with one UNIQUE value
 the target's key, and each cell in which they differ is then a conflict. If they have only one number,
 the source's row gets a new one. In both cases, the rows that refer to it follow. If columns such as
 list_id look like references but have no foreign key, the command asks whether they follow too. Without
-a terminal it needs the answer as a flag: --follow-references or --not-references.
+a terminal it needs the answer as a flag: --yes lets them follow, and --not-references keeps their values.
 
 --leave-out and --accept decide about a whole SQL transaction or import. Without PATH, the target's
 side also leaves these out, and the source's side accepts a drop, a stale read or doubled rows.

@@ -9,11 +9,6 @@ import (
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 )
 
-// FollowReferencesFlag returns the flag that answers the question of AcceptsSuspects with yes.
-func FollowReferencesFlag() ucli.Flag {
-	return &ucli.BoolFlag{Name: "follow-references", Usage: "with --both: the columns that look like references are such, and follow their rows"}
-}
-
 // NotReferencesFlag returns the flag that answers the question of AcceptsSuspects with no.
 func NotReferencesFlag() ucli.Flag {
 	return &ucli.BoolFlag{Name: "not-references", Usage: "with --both: the columns that look like references are none, and keep their values"}
@@ -26,21 +21,25 @@ func AcceptsSuspects(a *command.Context, contract string, suspects []plainrules.
 	if err != nil {
 		return false, err
 	}
-	err = answer.Check(contract, suspects, "Add --follow-references if they are references, which follow their rows. Add --not-references if they are to keep their values.")
+	err = answer.Check(contract, suspects, "Add --yes if they are references, which follow their rows. Add --not-references if they are to keep their values.")
 	if err != nil {
 		return false, err
 	}
 	if answer == plainrules.Follow {
-		a.Note("These columns follow the rows that get other keys:\n  %s", columns)
+		a.Warn("These columns follow the rows that get other keys:\n  %s", columns)
 	}
 	return answer == plainrules.Follow, nil
 }
 
 // answerAbout returns the answer that a flag gives, or else asks on a terminal.
 func answerAbout(a *command.Context, columns string) (plainrules.Answer, error) {
-	follows, stays := a.Flags.Bool("follow-references"), a.Flags.Bool("not-references")
-	if follows || stays || !a.CanAsk() {
-		return plainrules.AnswerOf(follows, stays), nil
+	switch {
+	case a.Flags.Bool("not-references"):
+		return plainrules.Stay, nil
+	case a.Flags.Bool("yes"):
+		return plainrules.Follow, nil
+	case !a.CanAsk():
+		return plainrules.Unanswered, nil
 	}
 
 	typed, err := a.Prompt("These columns look like references to rows that get other keys, but have no foreign key:\n  " + columns +
