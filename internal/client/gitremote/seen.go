@@ -27,7 +27,7 @@ type seen struct {
 	Heads     []seenHead         `cbor:"4,keyasint,omitempty"`
 	HasPushed bool               `cbor:"5,keyasint,omitempty"`
 	IsMirror  bool               `cbor:"6,keyasint,omitempty"` // this replica has sent readable commits there
-	Shared    []branch.ID        `cbor:"7,keyasint,omitempty"` // only earlier releases use it
+	Unused    []branch.ID        `cbor:"7,keyasint,omitempty"` // stored records can have this key
 	Requests  []objectstore.Hash `cbor:"8,keyasint,omitempty"` // those that this replica has left there
 }
 
