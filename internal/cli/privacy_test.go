@@ -137,6 +137,7 @@ func (w *privateWorld) play(random *rand.Rand) {
 		func() { w.dan.run("tag", fmt.Sprint("v", w.next())) },
 		func() { w.cem.run("fetch") },
 		func() { w.dan.run("pull") },
+		func() { w.do("clone", w.ann.Clone, filepath.Join(w.dir, fmt.Sprint("laptop", w.next()))) },
 		w.readAsBen,
 	}
 	steps = slices.Repeat(steps, 2)
@@ -169,10 +170,8 @@ func (w *privateWorld) importRefusedLine() {
 }
 
 func (w *privateWorld) readAsBen() {
-	for _, at := range []string{"main", "draft", "trial"} {
-		for _, table := range []string{"item", "pay"} {
-			w.seen.WriteString(w.ben.ask("query", "--server", w.ann.Clone, "--at", at, "--format", "csv", "SELECT * FROM "+table).stdout)
-		}
+	for _, table := range []string{"item", "pay"} {
+		w.seen.WriteString(w.ben.ask("query", "--server", w.ann.Clone, "--format", "csv", "SELECT * FROM "+table).stdout)
 	}
 }
 

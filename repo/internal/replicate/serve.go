@@ -292,6 +292,7 @@ func (s Server) headFor(state dd.State, account objectstore.Account, rec branch.
 		}
 	}
 	if getsNewest {
+		s.audience = ForBackup // their own look at a draft must not show it to the other readers; a registered branch has no audience
 		return s.head(state, rec)
 	}
 
