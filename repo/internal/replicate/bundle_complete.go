@@ -78,7 +78,7 @@ func (r *Replica) checkNothingWaits(o BundleOptions) error {
 		if err != nil {
 			return err
 		}
-		isSettled := st.Ran() || fault.Is(st.Problem, fault.Rejected)
+		isSettled := st.Ran() || fault.Is(st.Problem, fault.Rejected) || fault.Is(st.Problem, fault.NoChange)
 		isWanted := st.Branch == "" || o.wants(st.Branch)
 		if isWanted && !isSettled && !isRelayed {
 			waiting++
@@ -87,7 +87,7 @@ func (r *Replica) checkNothingWaits(o BundleOptions) error {
 	if waiting == 0 {
 		return nil
 	}
-	next := "Push them first, or write them to a file of their own: aergo request -o FILE\nTo leave them out: aergo bundle create FILE --no-waiting"
+	next := "Push them first. Or keep them in a file of their own with aergo request -o FILE, and leave them out: aergo bundle create FILE --no-waiting"
 	return fault.New(fault.WouldBeIncomplete, next, "the bundle would lack %d of this replica's changes, which still wait for a block", waiting)
 }
 

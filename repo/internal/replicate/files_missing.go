@@ -122,11 +122,11 @@ func (r *Replica) eachNewPart(ctx context.Context, name objectstore.Hash, done m
 	return nil
 }
 
-// checkFilesArrived fails if a push has sent blocks that name files which neither replica has. Files that are spread over the peers
-// need not be in either.
-func (r *Replica) checkFilesArrived(ctx context.Context, to Target, out blockPlan) error {
+// checkFilesArrived fails if a push has sent heads whose new blocks name files that neither replica has. Files that are spread over
+// the peers need not be in either.
+func (r *Replica) checkFilesArrived(ctx context.Context, to Target, heads, known []objectstore.Hash) error {
 	target, takesFiles := to.(fileTarget)
-	if !takesFiles || len(out.heads) == 0 {
+	if !takesFiles || len(heads) == 0 {
 		return nil
 	}
 	wanted, err := r.ledger.WantedFiles()
@@ -138,7 +138,7 @@ func (r *Replica) checkFilesArrived(ctx context.Context, to Target, out blockPla
 		return err
 	}
 
-	names, err := r.filesSince(headBlocks(out.heads), out.known.Blocks)
+	names, err := r.filesSince(heads, known)
 	if err != nil {
 		return err
 	}

@@ -248,7 +248,14 @@ func (r *Replica) sendPlan(ctx context.Context, to Target, out blockPlan) (sent 
 	if err != nil {
 		return sent, files, err
 	}
-	return sent, files, r.checkFilesArrived(ctx, to, out)
+
+	var arrived []objectstore.Hash
+	for i, b := range sent {
+		if b.Err == nil {
+			arrived = append(arrived, out.heads[i].Block)
+		}
+	}
+	return sent, files, r.checkFilesArrived(ctx, to, arrived, out.known.Blocks)
 }
 
 // give is Target.Give. It sends the blocks again if the target has got them at the same time in another way, as it may from its peers.

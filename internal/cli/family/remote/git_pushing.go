@@ -161,6 +161,10 @@ func rewriteGit(a *command.Context, to *gitremote.Target) (bool, error) {
 	if err != nil || isNew {
 		return false, err
 	}
+	carriesErasure, err := to.LacksErasure(a.Ctx)
+	if err != nil || carriesErasure { // then the push itself rewrites
+		return carriesErasure, err
+	}
 	removed, err := to.Rewrite(a.Ctx)
 	if err != nil {
 		return false, err
