@@ -155,6 +155,20 @@ func TestMigrateDoesNotEmptyATableUnasked(t *testing.T) {
 	wantValue(t, db.SQL(), "2", "SELECT n FROM wx.kit")
 }
 
+func TestMigrateDoesNotDropATableUnasked(t *testing.T) {
+	const other = "DIALECT 2;\nCREATE TABLE obs (id INTEGER PRIMARY KEY, n INTEGER);\n"
+	const second = other + "MIGRATION FROM 1 AS BEGIN UPDATE obs SET n = n * 10; "
+	db := open(t, "", aergo.Options{})
+	check(db.Migrate(ctx, files("wx.sql", other+"CREATE TABLE kit (sku TEXT PRIMARY KEY, n INTEGER);\n")))
+	exec(db, "INSERT INTO wx.kit VALUES ('cup', 2)")
+
+	const givesUp = "LET :dropped = (SELECT count(*) FROM old.kit);"
+	err := db.Migrate(ctx, files("wx.sql", second+"END;"))
+	wantError(t, err, aergo.ErrInvalid)
+	wantHint(t, err, givesUp)
+	check(db.Migrate(ctx, files("wx.sql", second+givesUp+" END;")))
+}
+
 func TestMigrateDoesNotEmptyATableBesideAChangedContract(t *testing.T) {
 	const used = "DIALECT 2;\nCREATE TABLE obs (id INTEGER PRIMARY KEY);\n"
 	const user = "DIALECT 2;\nUSE base AS b;\nCREATE TABLE kit (sku TEXT PRIMARY KEY, "

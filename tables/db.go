@@ -6,6 +6,8 @@ import (
 
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
+	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 )
 
@@ -29,4 +31,33 @@ func presentAt(ctx context.Context, r *repo.Repository, revision string) (*repo.
 		return r, nil
 	}
 	return present, err
+}
+
+// checkShowsWaiting fails if the present of a revision lacks some of the work that waits for it.
+func checkShowsWaiting(db DB, present *repo.Repository, revision string) error {
+	r := db.Repository()
+	if !r.IsAhead() {
+		return nil
+	}
+	if _, err := r.Ledger().Record(revision); err != nil && !fault.IsLocalFailure(err) { // nothing waits for a tag or a block
+		return nil
+	}
+	var account objectstore.Account
+	if key := db.Key(); key != nil {
+		var err error
+		if account, err = r.Ledger().AccountFor(key); err != nil {
+			return err
+		}
+	}
+
+	waiting, err := workingcopy.Waiting(r, revision, account)
+	if err != nil || len(waiting) == 0 {
+		return err
+	}
+	omitted, err := workingcopy.CountOmitted(present.Ledger(), revision, len(waiting))
+	if err != nil || omitted <= 0 {
+		return err
+	}
+	next := "Sync first. To export the rows without any waiting change, set At to " + revision + "~0."
+	return fault.New(fault.WouldBeIncomplete, next, "the export would lack %d of the waiting changes, which would fail now", omitted)
 }

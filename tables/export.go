@@ -134,6 +134,11 @@ func (o ExportOptions) job(ctx context.Context, db DB) (export.Job, Exported, er
 	if err != nil {
 		return export.Job{}, Exported{}, err
 	}
+	if _, isCommand := db.(export.Disk); !isCommand { // the command checks that itself, without opening the key
+		if err := checkShowsWaiting(db, r, revision); err != nil {
+			return export.Job{}, Exported{}, err
+		}
+	}
 	l := r.Ledger()
 	if back != "" && branch == l.Current() { // then an error names the revision as it was given
 		revision, back = o.At, ""

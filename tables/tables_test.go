@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -93,6 +94,29 @@ func TestACloneNeedsNoNetwork(t *testing.T) {
 	if van.head() != before {
 		t.Error("the clone has made a block")
 	}
+}
+
+func TestAnExportDoesNotOmitWaitingWork(t *testing.T) {
+	ctx := t.Context()
+	office, _, remove := openDB()
+	defer remove()
+	van := office.cloneOffline()
+	defer van.r.Close()
+	must(importItems(ctx, van, "sku,n\na,1\n", tables.Update))
+
+	// The office makes a contract of the same name, so the van's import can no longer run.
+	office.r = must(repo.Open(office.r.Dir(), repo.Options{}))
+	must(importItems(ctx, office, "sku,colour\nb,red\n", tables.Update))
+	check(office.r.Close())
+	source := must(repo.OpenFolder(office.r.Dir(), van.key, repo.Options{}))
+	defer source.Close()
+	check(must(van.r.Fetch(ctx, source, repo.FetchOptions{})).Err())
+
+	_, err := tables.ExportTo(ctx, van, "out.csv", io.Discard, tables.ExportOptions{})
+	if err == nil || !strings.Contains(err.Error(), "would lack") {
+		t.Errorf("the export ends with %v", err)
+	}
+	wantCSV(t, van, "main~0", "sku,colour\nb,red\n")
 }
 
 func TestAFailedImportWritesNothing(t *testing.T) {

@@ -41,5 +41,5 @@ func TestCommitOfAnEmptiedFileAsks(t *testing.T) {
 		t.Fatal(err)
 	}
 	answer("n", false)
-	run(aergo(t, home, "-C", dir, "commit"))
+	run(aergo(t, home, "-C", dir, "commit", "--delete-all"))
 }

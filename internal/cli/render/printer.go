@@ -73,6 +73,15 @@ func (p *Printer) Note(format string, args ...any) {
 	}
 }
 
+// SayNote is Note for a line that belongs among the results on standard output.
+func (p *Printer) SayNote(format string, args ...any) {
+	if p.JSON {
+		p.Warn(format, args...)
+		return
+	}
+	p.Say(format, args...)
+}
+
 // Aside prints a line on standard error that only helps a person who watches, such as progress. It is in no JSON.
 func (p *Printer) Aside(format string, args ...any) {
 	if !p.JSON && !p.Quiet {

@@ -200,7 +200,7 @@ var allowed = map[string]string{
 	"internal/tool/mergerules":            "internal/engine/plaindb internal/engine/plainrules objectstore repo",
 	"internal/tool/workingcopy":           "internal/tool/csvfile internal/tool/githistory internal/tool/tabletext internal/engine/plainrules internal/base/filestamp internal/base/prolly internal/base/txlock internal/base/wire internal/engine/plaindb internal/engine/plainmerge internal/engine/rowset internal/engine/sqlite internal/server/output/human branch ledger merge objectstore repo request sqlcontract",
 	"workcopy":                            "internal/engine/plainrules internal/tool/csvfile internal/tool/tabletext internal/tool/workingcopy objectstore repo sqlcontract",
-	"tables":                              "internal/tool/export internal/tool/importer internal/tool/tablefile branch ledger objectstore repo sqlcontract",
+	"tables":                              "internal/tool/export internal/tool/importer internal/tool/tablefile internal/tool/workingcopy branch ledger objectstore repo sqlcontract",
 	"internal/engine/pgvalue":             "internal/engine/aergosql internal/engine/sqlite internal/engine/sqlvalue",
 	"internal/engine/headers":             "internal/engine/aergosql internal/engine/sqltext",
 	"internal/engine/sqltext":             "internal/engine/aergosql internal/engine/sqlvalue",

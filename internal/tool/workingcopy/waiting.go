@@ -3,6 +3,7 @@ package workingcopy
 import (
 	"slices"
 
+	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
 	"github.com/aergo-git/aergo-git/request"
@@ -86,4 +87,30 @@ func changesContract(t sqlcontract.Transaction, name string) bool {
 		contract, _, _, _ := sqlcontract.RowKey(row.Key)
 		return contract == name
 	})
+}
+
+// CountOmitted returns how many of the calls that wait for a revision's branch are in none of its provisional blocks.
+func CountOmitted(present *ledger.Ledger, rev string, waiting int) (int, error) {
+	if ledger.CountsFromHead(rev) {
+		rev = ""
+	}
+	head, err := present.Resolve(rev)
+	if err != nil {
+		return 0, err
+	}
+	omitted := waiting
+	for block, err := range present.History().Walk(true, head) {
+		if err != nil {
+			return 0, err
+		}
+		isReal, err := present.Real().Store().Has(block.ID)
+		if err != nil {
+			return 0, err
+		}
+		if isReal {
+			break
+		}
+		omitted -= int(block.Transactions.Count)
+	}
+	return omitted, nil
 }

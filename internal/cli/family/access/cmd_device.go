@@ -80,7 +80,7 @@ func removeDevice(a *command.Context, c *ucli.Context, s hosts.HostSession) erro
 		if err != nil {
 			a.LeftUndone("Your unmerged work in %s cannot be listed: %s", human.Clean(place), human.Clean(err.Error()))
 		} else if work.String() != "" {
-			a.Say("  In %s, this work of yours was signed before, and is not merged yet: %s.", human.Clean(place), human.Clean(work.String()))
+			a.SayNote("  In %s, this work of yours was signed before, and is not merged yet: %s.", human.Clean(place), human.Clean(work.String()))
 		}
 	}
 	return errors.Join(failed, a.Document(map[string][]string{"ledgers": places}))

@@ -62,6 +62,6 @@ func invitePeer(a *command.Context, c *ucli.Context) error {
 	link := hosting.Link{Host: at.Host, Owner: at.Path(), Key: once}.String() + hosts.PeerMark + peers.String()
 	a.Done("Send this to %s, who becomes %s and a peer. It is valid once, until %s.", who.Name, who.Role, a.Date(who.Expires))
 	a.Say("  aergo clone %s", link)
-	a.Say("  Send it privately. It also has the gossip key, which stays valid until you replace it.")
+	a.SayNote("  Send it privately. It also has the gossip key, which stays valid until you replace it.")
 	return a.Document(hosts.InvitationJSON{Name: who.Name, Role: who.Role, Link: link, Expires: who.Expires})
 }

@@ -268,11 +268,11 @@ func changeRoleOn(a *command.Context, r *repo.Repository, verb, role, pattern st
 		return err
 	}
 	if verb == "revoke" && teams != "" {
-		a.Say("  The role came from the team %s, which %s is still in. Only aergo team grant, or aergo team add with this name, gives it again.",
+		a.SayNote("  The role came from the team %s, which %s is still in. Only aergo team grant, or aergo team add with this name, gives it again.",
 			human.Clean(teams), a.Who(account))
 	}
 	if newcomer {
-		a.Note("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
+		a.Warn("  Now visible to %s: the whole history of these branches, including merged blocks, and the names and rights of all people and branches.", a.Who(account))
 	}
 	return a.Document(jsonview.RoleChange{Role: role, Account: string(account), Branches: pattern, Granted: verb == "grant"})
 }

@@ -66,5 +66,5 @@ func runQuery(a *command.Context, c *ucli.Context) (err error) {
 	if err := a.PrintQuery(rows); err != nil {
 		return err
 	}
-	return a.CheckPresentIsWhole()
+	return a.CheckQueriedPresent()
 }

@@ -234,7 +234,7 @@ func (s sqlRun) printRead(rows *sqlcontract.Rows) error {
 	if err := s.PrintQuery(rows); err != nil {
 		return err
 	}
-	return s.a.CheckPresentIsWhole()
+	return s.a.CheckQueriedPresent()
 }
 
 // noteNoReplay warns if a statement on a contract was signed as its rows, on a branch that is likely to be merged.

@@ -315,7 +315,7 @@ func nothingToPush(a *command.Context, r *repo.Repository, unsent []string) {
 		a.Done("Nothing to push.")
 	}
 	if n := len(places.KeptIn(r)); n > 0 {
-		a.Say("  %s not sent, and still waiting in this replica. To see why: aergo request", human.Plural(n, "request"))
+		a.SayNote("  %s not sent, and still waiting in this replica. To see why: aergo request", human.Plural(n, "request"))
 	}
 }
 
@@ -335,7 +335,7 @@ func currentIfMissing(r *repo.Repository, has repo.Fetched) ([]string, error) {
 // sayOnlyHere says how to send branches to a server that lacks them.
 func sayOnlyHere(a *command.Context, source string, names []string) {
 	for _, name := range names {
-		a.Say("Branch %s was not pushed, and is only in this replica. To send it: aergo push %s %[1]s", name, sourceWord(source))
+		a.SayNote("Branch %s was not pushed, and is only in this replica. To send it: aergo push %s %[1]s", name, sourceWord(source))
 	}
 }
 

@@ -32,14 +32,14 @@ func pushDry(a *command.Context, r *repo.Repository, key crypto.Signer, source s
 		if len(plan.Requests) == 0 || !fault.Is(unreached, fault.Unreachable) && !fault.Is(unreached, fault.NoRemote) {
 			return unreached
 		}
-		a.Say("  Only the requests are listed. Blocks, files and changes of the directory were not compared: %s", human.CleanLines(unreached.Error()))
+		a.SayNote("  Only the requests are listed. Blocks, files and changes of the directory were not compared: %s", human.CleanLines(unreached.Error()))
 	}
 	answers, err := expectedAnswers(a, r, plan.Requests)
 	if err != nil {
 		return err
 	}
 	if plan.New {
-		a.Say("  The server does not have this ledger, or hides it from you. If it is a host that accepts your ledgers, the registered and the named branches would be sent.")
+		a.SayNote("  The server does not have this ledger, or hides it from you. If it is a host that accepts your ledgers, the registered and the named branches would be sent.")
 	}
 	for _, e := range plan.Directory {
 		a.Say("  Directory block #%d would be sent: %s", e.Number, human.Clean(e.Text(a.Who)))

@@ -185,7 +185,7 @@ func (v *rejoinView) finish() error {
 	default:
 		v.a.Done("The host has everything that could be compared here. Run aergo rejoin in your other clones too.")
 	}
-	v.a.Say("  Renames and deletions of ledgers, invitations and hooks were not compared. A restored host has those of its backup.")
+	v.a.SayNote("  Renames and deletions of ledgers, invitations and hooks were not compared. A restored host has those of its backup.")
 	return nil
 }
 

@@ -129,7 +129,7 @@ func sayRan(a *command.Context, r *repo.Repository) error {
 			return err
 		}
 		if isOvertaken {
-			a.Say("  %s has met a newer write, and stays in this clone. To merge it: aergo push", human.Clean(st.Text(a.Who)))
+			a.SayNote("  %s has met a newer write, and stays in this clone. To merge it: aergo push", human.Clean(st.Text(a.Who)))
 			continue
 		}
 
@@ -181,10 +181,10 @@ func sayFetched(a *command.Context, did repo.Fetched) {
 	}
 	a.Columns(lines)
 	if len(did.Pruned) > 0 {
-		a.Say("  A deleted branch may have had unmerged work. To find its last block: aergo reflog")
+		a.SayNote("  A deleted branch may have had unmerged work. To find its last block: aergo reflog")
 	}
 	for _, name := range did.Kept {
-		a.Say("  The source no longer has %s. It stays, because it is the current branch or has work that only this replica has.", name)
+		a.SayNote("  The source no longer has %s. It stays, because it is the current branch or has work that only this replica has.", name)
 	}
 	sending.NotExecuted(a, did.Report)
 	if did.Directory.Fork != nil {

@@ -74,7 +74,7 @@ func runArchive(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 		a.Done("Archived %s in %s, and verified the archive.", what, place)
 		places.SayEncrypted(a, recipients)
 		a.Say("  Blocks and states took %s here, and take %s now.", human.Size(did.Before), human.Size(did.After))
-		a.Say("  Keep a second copy of the archive, because later backups lack these blocks.")
+		a.SayNote("  Keep a second copy of the archive, because later backups lack these blocks.")
 	}
 	if len(did.HeldBy) > 0 {
 		a.Say("  Older blocks stay for %s.", human.Clean(strings.Join(did.HeldBy, ", ")))

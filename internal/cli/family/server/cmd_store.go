@@ -122,7 +122,7 @@ func storeAttach(a *command.Context, c *ucli.Context) error {
 	a.Done("The ledger is kept in %s, too.", address)
 	places.SayEncrypted(a, recipients)
 	if behind {
-		a.Say("  A write is acknowledged once it is on the local disk. If this machine is lost, writes not yet in the store are lost. To see the lag: aergo status")
+		a.SayNote("  A write is acknowledged once it is on the local disk. If this machine is lost, writes not yet in the store are lost. To see the lag: aergo status")
 	}
 	a.Next("on another machine: aergo clone %s", human.ShellWord(address))
 	return a.Document(map[string]any{"address": address, "behind": behind})
@@ -184,7 +184,7 @@ func storeTake(a *command.Context, c *ucli.Context) error {
 		return err
 	}
 	if len(lacks) > 0 {
-		a.Say("  The contents of %s are not on this machine. To get them from another replica: aergo fetch --files SOURCE", human.Plural(len(lacks), "file"))
+		a.SayNote("  The contents of %s are not on this machine. To get them from another replica: aergo fetch --files SOURCE", human.Plural(len(lacks), "file"))
 	}
 	return a.Document(map[string]any{"address": at.Address, "account": as})
 }

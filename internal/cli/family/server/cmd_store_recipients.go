@@ -63,7 +63,7 @@ func storeRecipients(a *command.Context, c *ucli.Context, r *repo.Repository) er
 	if len(remove) > 0 {
 		a.Say("  New data gets a new key. A removed recipient may have kept the key of all earlier data.")
 		a.Say("  A replica goes on following only if its machine is in this list.")
-		a.Say("  A removed standby cannot take over from the store. A removed key keeps its roles, so servers still let it read: aergo dd show")
+		a.SayNote("  A removed standby cannot take over from the store. A removed key keeps its roles, so servers still let it read: aergo dd show")
 	}
 	return a.Document(map[string]any{"recipients": recipients})
 }
@@ -88,6 +88,6 @@ func confirmRemoval(a *command.Context, r *repo.Repository, add, remove []string
 	if !slices.ContainsFunc(before, isOther) || slices.ContainsFunc(slices.Concat(before, add), otherStays) {
 		return nil
 	}
-	a.Note("Only this machine's key would decrypt the store. If the machine is lost, nobody can restore the ledger from the store.")
+	a.Warn("Only this machine's key would decrypt the store. If the machine is lost, nobody can restore the ledger from the store.")
 	return a.Confirm("Remove the last other recipient?", "Name another recipient with --add KEY, or repeat the command with --yes.")
 }

@@ -182,7 +182,7 @@ func protectBranch(a *command.Context, c *ucli.Context, r *repo.Repository) erro
 		return slices.ContainsFunc(peers, func(p dd.Peer) bool { return p.Account == who })
 	})
 	if len(lost) > 0 && err == nil {
-		a.Say("  The directory has no address for %s. Calls will wait until a quorum of validators can reach each other.", a.Merges().Approvers(lost))
+		a.SayNote("  The directory has no address for %s. Calls will wait until a quorum of validators can reach each other.", a.Merges().Approvers(lost))
 		a.Next("for each of them: aergo peers add NAME WHO https://HOST:PORT/PATH")
 	}
 	return err

@@ -56,7 +56,7 @@ func migrateFormat0(a *command.Context, c *ucli.Context) error {
 	}
 	a.Done("Imported %s, %s, %s and %s.  id %s", human.Plural(did.Blocks, "block"), human.Plural(did.Transactions, "transaction"),
 		human.Plural(did.Branches, "branch"), human.Plural(did.Tags, "tag"), did.Ledger)
-	a.Say("  Proofs, signed requests and idempotency keys of the old ledger do not count in the new one.")
+	a.SayNote("  Proofs, signed requests and idempotency keys of the old ledger do not count in the new one.")
 	for _, note := range did.Notes {
 		a.Say("  %s", human.Clean(note))
 	}

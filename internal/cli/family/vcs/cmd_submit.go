@@ -156,7 +156,7 @@ func sayDraftRequests(a *command.Context, r *repo.Repository) (n int, err error)
 		if _, registered, err := state.Branch(rec.ID); err != nil {
 			return 0, err
 		} else if !registered {
-			a.Say("A request of %s is waiting on your unregistered branch, and is not run unless you name it: %s", a.Who(st.Account), human.Clean(st.Text(a.Who)))
+			a.SayNote("A request of %s is waiting on your unregistered branch, and is not run unless you name it: %s", a.Who(st.Account), human.Clean(st.Text(a.Who)))
 			a.Say("  To run it: aergo submit %s", st.ID.Short())
 			n++
 		}

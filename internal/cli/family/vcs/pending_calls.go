@@ -11,6 +11,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/cli/shared/sending"
 	"github.com/aergo-git/aergo-git/internal/client"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
+	"github.com/aergo-git/aergo-git/internal/tool/workingcopy"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo"
@@ -48,7 +49,7 @@ func countFailing(a *command.Context, r *repo.Repository, calls int) (int, error
 	if err != nil {
 		return 0, err
 	}
-	omitted, err := command.CountOmitted(present.Ledger(), "", calls)
+	omitted, err := workingcopy.CountOmitted(present.Ledger(), "", calls)
 	if err != nil || omitted == 0 {
 		return 0, err
 	}

@@ -40,7 +40,7 @@ func SayTeamPlan(a *command.Context, plan roles.TeamPlan) {
 func SayStaying(a *command.Context, plan roles.TeamPlan) {
 	for _, j := range plan.Staying {
 		if j.NeedsOwner {
-			a.Say("%s has rules of its own, and stays with its owner (%s), who can consent: aergo share %[1]s", j.Contract, a.Who(j.Owner))
+			a.SayNote("%s has rules of its own, and stays with its owner (%s), who can consent: aergo share %[1]s", j.Contract, a.Who(j.Owner))
 		} else {
 			a.Say("%s becomes the team's when an admin runs: aergo share", j.Contract)
 		}

@@ -105,7 +105,7 @@ func SayEpoch(a *command.Context, r *repo.Repository, name string, epoch dd.Begi
 	}
 	a.Done("The producer of %s is now %s, after block #%d %s.", name, a.Who(epoch.Producer), b.Number, b.Head.Short())
 	if b.Head != epoch.Block && a.Flags.IsSet("at") {
-		a.Say("  Block #%d %s is the anchor, but --at removes no block: this replica keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
+		a.SayNote("  Block #%d %s is the anchor, but --at removes no block: this replica keeps the later ones. To undo their changes: aergo revert BLOCK", epoch.Number, epoch.Block.Short())
 	}
 	return a.Document(jsonview.BranchOf(b))
 }
@@ -124,14 +124,14 @@ func SayLeft(a *command.Context, b repo.FetchedBranch) {
 	if l.Producer == "" {
 		why, verb = "a takeover has removed the rights under which they were made", "submit"
 	}
-	a.Say("  %s abandoned, because %s.", blocks, why)
+	a.SayNote("  %s abandoned, because %s.", blocks, why)
 	if l.Calls > 0 {
 		a.Say("  To repeat %s of these blocks: aergo %s", human.Plural(l.Calls, "call"), verb)
 	}
 	if l.Lost > 0 {
-		a.Say("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", human.Plural(l.Lost, "other change"), l.Head.Short())
+		a.SayNote("  %s in these blocks cannot be repeated, because the signatures are for the old blocks. To read them: aergo log %s", human.Plural(l.Lost, "other change"), l.Head.Short())
 	}
 	if l.Unread > 0 {
-		a.Say("  This replica has only the headers of %s of them, so it does not know their calls.", human.Plural(l.Unread, "block"))
+		a.SayNote("  This replica has only the headers of %s of them, so it does not know their calls.", human.Plural(l.Unread, "block"))
 	}
 }

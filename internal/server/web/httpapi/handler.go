@@ -125,6 +125,7 @@ type call struct {
 	sender    string // the client's network address
 	conn      *http.ResponseController
 	path      string
+	query     url.Values
 	immutable bool             // the response never changes
 	view      *repo.Repository // the view that the client may read; nil: none
 	hidden    *hiddenWriter    // set if the ledger is hidden from the client, unless a signature identifies it
@@ -136,7 +137,7 @@ func callFrom(ctx context.Context) *call { return ctx.Value(callKey{}).(*call) }
 
 // authenticate finds the ledger and the client, and returns the path of the operation.
 func (c *call) authenticate(r *http.Request) (rest string, err error) {
-	c.path = r.URL.EscapedPath()
+	c.path, c.query = r.URL.EscapedPath(), r.URL.Query()
 	if c.client, err = c.gateway.Authenticate(r); err != nil {
 		return "", err
 	}
