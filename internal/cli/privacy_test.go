@@ -53,7 +53,7 @@ func TestNothingPrivateLeaves(t *testing.T) {
 	w.search("the replica that Ben serves", w.ledgerIn(w.ben.path("shop")), private)
 	w.search("Cem's clone of the folder", w.ledgerIn(w.cem.path("shop")), private)
 	w.search("what a reader sees", w.seen.Bytes(), private)
-	w.search("the backup", w.restoredBackup(), secrets)
+	w.search("the backup", w.restoredBackup(), append([]string{scratchMarker}, secrets...))
 	w.search("Ann's own ledger", w.ledgerIn(w.ann.path("shop")), secrets)
 
 	w.lacks("the output of the commands", w.output.Bytes(), keyMarker, tokenMarker)
@@ -132,7 +132,7 @@ func (w *privateWorld) play(random *rand.Rand) {
 		func() { w.do("peers", "add", "ben", w.ben.name) },
 		func() { w.do("remote") },
 		func() { w.do("status", "--json") },
-		func() { w.do("bundle", "create", fmt.Sprint(w.next(), ".bundle")) },
+		func() { w.do("bundle", "create", fmt.Sprint(w.next(), ".bundle"), "--no-local") },
 		func() { w.ben.run("fetch") },
 		func() { w.dan.run("tag", fmt.Sprint("v", w.next())) },
 		func() { w.cem.run("fetch") },
@@ -261,7 +261,7 @@ func (w *privateWorld) filesIn(dir string) (content []byte) {
 }
 
 func (w *privateWorld) restoredBackup() []byte {
-	w.ann.must("bundle", "create", "last.bundle")
+	w.ann.must("bundle", "create", "last.bundle", "--no-local")
 	restored := filepath.Join(w.dir, "restored")
 	w.ann.must("clone", "last.bundle", restored)
 	return w.ledgerIn(restored)

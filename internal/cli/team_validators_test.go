@@ -109,7 +109,7 @@ func (v *validatedTeam) found() {
 	for _, p := range v.peers {
 		p.start(flags[p]...)
 		f.must("identity", "add", p.name, p.path("shop", ".aergo", "machine"))
-		f.must("grant", "machine", "--to", p.name)
+		f.must("grant", "machine", "--to", p.name, "--disclose")
 		f.must("peers", "add", p.name, p.name, p.Clone)
 		names = append(names, p.name)
 	}
