@@ -458,19 +458,13 @@ func (r *Repository) dropMerged() error {
 }
 
 // mayMergeUnattended reports whether a server may make a requested merge without review by a person. The requesting account must have the
-// right to merge, unless it only brings its own write, and other accounts must have approved.
+// right to merge, and other accounts must have approved.
 func (r *Repository) mayMergeUnattended(by signer, st request.Status) (bool, error) {
 	state, err := r.ledger.DD().Head()
 	if err != nil {
 		return false, err
 	}
 	err = dd.Decide(state, ledger.Question(dd.RightMerge, st.Account, by.record))
-	if ledger.IsDenial(err) {
-		var isOwnWrite bool
-		if isOwnWrite, err = r.isOwnWrite(by.record, st); err == nil && !isOwnWrite {
-			return false, nil
-		}
-	}
 	if err == nil {
 		err = checkNoOpenMerge(r.ledger, by.record)
 	}

@@ -8,29 +8,28 @@ import (
 	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/bft/validatorset"
-	"github.com/aergo-git/aergo-git/internal/engine/claims"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/request"
 )
 
 // One request holds 20 MiB, but a push sends any number of blocks. So the author of a larger change makes its blocks on a side branch, and
-// the producer merges that branch as a whole:
+// the host merges that branch as a whole:
 //
 //	main                A ── B ──────────── M
 //	main.restated-…      └── rows ── rows ──┘
 //
-// The merge only replays. If others have changed the same rows meanwhile, it is refused, and the branch gets nothing. So it
-// does no more than a write, and needs no right to merge.
+// The merge only replays. If others have changed the same rows meanwhile, it is refused, and the branch gets nothing.
+// Verifiers accept a host's merge only at the request of an account with the right to merge, so the author needs that right.
 
 // ErrNoSideBranch says that a change cannot reach its branch from a side branch. Nothing was written then.
 var ErrNoSideBranch = errors.New("the change cannot arrive from a side branch")
 
 // OnSideBranch makes one change of a branch (empty: the current one) on a side branch, and then merges all of it or nothing. write must
-// use the view and the branch that it gets. Other writers go on meanwhile, and wait only for the merge, whose last block the result names.
+// use the view and the branch that it gets. The result names the last block of the merge.
 //
-// It fails with ErrNoSideBranch unless a host or this replica makes the blocks of the branch alone, the branch needs neither a review
-// nor fees, and no earlier change waits for a push.
+// It fails with ErrNoSideBranch unless a host makes the blocks of the branch alone, the key may merge there without approvals, and no earlier
+// change waits for a push.
 func (r *Repository) OnSideBranch(ctx context.Context, key crypto.Signer, into string, write func(view *Repository, side string) error) (Result, error) {
 	r = r.live()
 	if err := r.admitWrite(ctx, &into); err != nil {
@@ -86,7 +85,7 @@ func (s signer) checkMayWriteBeside() error {
 	if err != nil {
 		return err
 	}
-	takesWrites, err := takesWritesFromBeside(l, s.record)
+	known, err := l.Branch(string(s.record.Name))
 	if err != nil {
 		return err
 	}
@@ -95,105 +94,30 @@ func (s signer) checkMayWriteBeside() error {
 		return err
 	}
 
-	answersAtOnce := (to == toOwnBlock || to == toOrigin) && !hasValidators
-	if !answersAtOnce || !takesWrites || len(work.Steps) > 0 {
+	answersAtOnce := to == toOrigin && !hasValidators
+	needsReview := known.RequiresReview || known.Protection != nil && known.Protection.Approvals > 0
+	if !answersAtOnce || !known.Registered || needsReview || len(work.Steps) > 0 {
 		return ErrNoSideBranch
 	}
+
 	state, err := l.DD().Head()
 	if err != nil {
 		return err
 	}
-	return l.MayWrite(state, s.account, s.record)
+	err = request.MayDecide(state, s.record.ID, s.account)
+	if ledger.IsDenial(err) {
+		return ErrNoSideBranch
+	}
+	return err
 }
 
-// takesWritesFromBeside reports whether a branch asks nothing of a write that a side branch would spare it.
-func takesWritesFromBeside(l *ledger.Ledger, rec branch.Record) (bool, error) {
-	known, err := l.Branch(string(rec.Name))
-	if err != nil {
-		return false, err
-	}
-	state, err := l.DD().Head()
-	if err != nil {
-		return false, err
-	}
-	price, err := state.Price(rec.ID)
-	if err != nil {
-		return false, err
-	}
-	needsReview := known.RequiresReview || known.Protection != nil && known.Protection.Approvals > 0
-	return known.Registered && !needsReview && price == nil, nil
-}
-
-// isOwnWrite reports whether a requested merge brings only what its account could write to the branch directly, if that fitted a request.
-func (r *Repository) isOwnWrite(into branch.Record, st request.Status) (bool, error) {
-	m := st.Merging()
-	takesWrites, err := takesWritesFromBeside(r.ledger, into)
-	if err != nil || !takesWrites || m.ByCell || !m.NoFF || !m.Terms.AllOrNothing {
-		return false, err
-	}
-	head, err := branch.Head(r.ledger.Store(), into.ID)
-	if err != nil {
-		return false, err
-	}
-	blocks, err := r.ledger.History().Only(m.Source, head)
-	if err != nil {
-		return false, err
-	}
-
-	for _, id := range blocks {
-		isOwn, err := r.hasOnlyOwnWrites(id, st.Account)
-		if err != nil || !isOwn {
-			return false, err
-		}
-	}
-	return len(blocks) > 0, nil
-}
-
-// hasOnlyOwnWrites reports whether an account has signed all transactions of an ordinary block for a side branch. None may be a proposal.
-func (r *Repository) hasOnlyOwnWrites(block objectstore.Hash, account objectstore.Account) (bool, error) {
-	b, err := r.ledger.History().Read(block)
-	if err != nil || !b.MergeRecord.IsZero() {
-		return false, err
-	}
-	bodies, _, err := r.ledger.Bodies(b)
-	if err != nil {
-		return false, err
-	}
-
-	for _, t := range bodies {
-		h := t.Header
-		if h.Account != account || h.ProposedTo() != "" || !claims.Of(h.Extensions).IsBeside {
-			return false, nil
-		}
-	}
-	return true, nil
-}
-
-// land merges the head of a side branch into the signer's branch. It does not fetch first, so only the producer can find a conflict,
-// and no merge stays open here.
+// land asks the host to merge the head of a side branch into the signer's branch. It does not fetch first, so only the host can find a
+// conflict, and no merge stays open here.
 func (s signer) land(ctx context.Context, head objectstore.Hash) (MergeResult, error) {
 	o := landingOptions(startMerge(MergeOptions{Into: string(s.record.Name), Brief: true}))
 	o.AllOrNothing = true
-	to, err := s.destination(atOnce)
-	if err != nil {
-		return MergeResult{}, err
-	}
-	if to == toOrigin {
-		carrier := courier{r: s.r, key: s.key, to: to}
-		return s.r.requestMergeOnce(ctx, carrier, s, Merge{Source: head.String(), MergeOptions: o.MergeOptions})
-	}
-
-	producer, err := s.r.signer(s.sealer.key, o.Into)
-	if err != nil {
-		return MergeResult{}, err
-	}
-	ctx, resume, err := producer.pauseWriters(ctx, false)
-	if err != nil {
-		return MergeResult{}, err
-	}
-	defer resume()
-	producer.brief, producer.onRequest, o.requested = true, true, true
-	return s.r.mergeBlock(ctx, producer, head, "", o)
+	carrier := courier{r: s.r, key: s.key, to: toOrigin}
+	return s.r.requestMergeOnce(ctx, carrier, s, Merge{Source: head.String(), MergeOptions: o.MergeOptions})
 }
 
 // landingError words the failure of a landing for somebody who has asked for no merge.

@@ -36,7 +36,6 @@ func (s *server) plan(ctx context.Context, session *gateway.Session, in choices)
 	run := func(ctx context.Context, key crypto.Signer) (signing.Result, error) {
 		o := in.loadOptions()
 		o.Key, o.Charge = key, session.Upload
-		o.Beside = file.Rows() > lockingRows || len(u.data) > lockingBytes
 		o.Progress = func(done int64) { u.percent.Store(100 * done / file.Rows()) } // Prepare refuses a file without rows
 		defer u.percent.Store(0)
 		var loaded importer.Loaded

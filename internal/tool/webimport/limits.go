@@ -13,10 +13,6 @@ const (
 	maxKeptBytes = 128 << 20
 	uploadLife   = 30 * time.Minute
 
-	// The browser signs a call for each 8 KiB of rows. A small import keeps other writers waiting meanwhile, and a larger one is signed on a side branch.
-	lockingRows  = 2000
-	lockingBytes = 256 << 10
-
 	maxName        = 255     // bytes, as in file systems
 	maxChoices     = 1 << 20 // bytes of JSON
 	maxLeftOut     = 100     // lines of a table that a preview lists one by one

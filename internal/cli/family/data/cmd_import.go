@@ -404,7 +404,8 @@ func (u *importUser) Load(load importer.Loader) (importer.Loaded, error) {
 		signing.AdviseProposal(a, fault.Of(err), u.Branch, u.report.FirstContract())
 	}
 	if fault.Is(err, fault.UnitTooLarge) && !a.Flags.Bool("in-parts") {
-		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.", "%s", fault.Of(err).What)
+		err = fault.New(fault.UnitTooLarge, "To load the rows in parts, which others see as they arrive, add --in-parts.\n"+
+			"Or import on a branch of your own, and have that merged: aergo switch -c NAME", "%s", fault.Of(err).What)
 	}
 
 	if stored := loaded.Rows + loaded.Updated; stored > 0 && err != nil {

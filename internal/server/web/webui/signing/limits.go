@@ -7,8 +7,8 @@ const (
 	maxInput = 1 << 20
 
 	// signatureTimeout is how long a change waits for one signature. The person has agreed by then, so it covers only the network. It is
-	// short because three things are signed while their branch is locked: a group of calls, a bulk call whose generated keys need a trial run,
-	// and the merge block of a branch that the browser produces.
+	// short because four things are signed while their branch is locked: an import, a group of calls, a bulk call whose generated keys need a
+	// trial run, and the merge block of a branch that the browser produces.
 	signatureTimeout = 5 * time.Second
 
 	// planTimeout bounds reading a form and describing its change.
