@@ -140,7 +140,7 @@ func (c failedCommand) checkAdvice() error {
 
 // followAdvice does what the last command advised, which must succeed: follow PATTERN [PLACEHOLDER=VALUE…].
 //
-// PATTERN finds the advice in the output. If the advice begins with a flag, the failed command runs again with it. Otherwise a
+// PATTERN finds the advice in the output. If the advice begins with a flag, the failed command runs again with it, in place of an earlier value. Otherwise a
 // shell runs it. Before that, each PLACEHOLDER is replaced.
 func followAdvice(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) == 0 {
@@ -166,7 +166,12 @@ func followAdvice(ts *testscript.TestScript, neg bool, args []string) {
 		if err != nil || len(failed) == 0 {
 			ts.Fatalf("no command has failed: %v", err)
 		}
-		advice = "aergo " + strings.Join(slicesx.Map(failed[len(failed)-1].Args, human.ShellWord), " ") + " " + advice
+		line := failed[len(failed)-1].Args
+		flag, _, hasValue := strings.Cut(advice, " ")
+		if at := slices.Index(line, flag); hasValue && at >= 0 {
+			line = slices.Delete(line, at, at+2)
+		}
+		advice = "aergo " + strings.Join(slicesx.Map(line, human.ShellWord), " ") + " " + advice
 	}
 	ts.Logf("following: %s", advice)
 	ts.Check(ts.Exec("sh", "-c", advice))
