@@ -167,7 +167,7 @@ func TestDamagedArchiveRemovesNothing(t *testing.T) {
 	} {
 		to := &attic{name: name}
 		to.stored = func() { to.data = damage(to.data) }
-		if _, err := s.Archive(ctx, s.key, "main", to, true); err == nil {
+		if _, err := s.Archive(ctx, s.key, "main", to, false); err == nil {
 			t.Errorf("%s: the archive was accepted", name)
 		}
 	}

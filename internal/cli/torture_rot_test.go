@@ -41,7 +41,7 @@ func TestTortureBitRot(t *testing.T) {
 		{"^bucket/", "clone bucket/shop copy -q", false},
 		{`^shop\.bundle|^bucket/`, "-C copy query SELECT·*·FROM·shop.item", true},
 		{`^shop\.bundle|^bucket/`, "-C copy cat /papers/prices.csv", true},
-		{`^tea\.proof`, "proof verify tea.proof", true},
+		{`^tea\.proof`, "-C shop proof verify ../tea.proof", true},
 		{"^keys/", "key list", false},
 		{"/banned", "-C shop ban", false},
 		{"/config", "-C shop config", false},

@@ -171,7 +171,7 @@ func TestWatch(t *testing.T) {
 func TestFileFollowsAnErasure(t *testing.T) {
 	s := tracked(t, blog)
 	kill := s.application("BEGIN")
-	s.aergo("sql", "DELETE FROM author WHERE id = 2")
+	s.refuses("not updated", "sql", "DELETE FROM author WHERE id = 2")
 	s.refuses("working copy", "erase", "app.author", "2", "--reason", "person", "--yes")
 	kill()
 	s.has("SELECT name FROM author", "ann, zoe")

@@ -42,8 +42,8 @@ func TestFormat0IsNamedAndLeftAlone(t *testing.T) {
 	}
 	for _, line := range []string{
 		"init shop", "clone shop copy", "init private --origin shop", "-C new fetch ../shop",
-		"proof verify row.proof", "proof verify absent.proof", "proof verify tx.proof", "-C new proof verify ../row.proof",
-		"dd verify shop.directory", "-C new dd verify ../shop.directory", "-C new dd import ../shop.directory", "-C new dd import ../tx.proof",
+		"-C new proof verify ../absent.proof", "-C new proof verify ../tx.proof", "-C new proof verify ../row.proof",
+		"-C new dd verify ../shop.directory", "-C new dd import ../shop.directory", "-C new dd import ../tx.proof",
 		"-C new link add old ../row.proof --yes", "-C new submit ../calls",
 	} {
 		s.refuses(line, "AG0612")

@@ -63,9 +63,9 @@ func TestMigrationKeepsTheHistoryOfPrivateBranches(t *testing.T) {
 		s.ok("-C nested call shop.sell sku=tea n=1")
 		s.ok("-C nested gc")
 		s.ok("-C nested git export ../git")
-		s.ok("git verify git")
+		s.ok("git verify git --ledger " + s.field("-C nested status", "ledger"))
 		s.ok("-C nested proof row shop.item tea --at v1 -o ../row.proof")
-		s.ok("proof verify row.proof")
+		s.ok("-C nested proof verify ../row.proof")
 		s.ok("clone nested copy --verify full --key ben")
 
 		s.ok("-C private merge draft --disclose")

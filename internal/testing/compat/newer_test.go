@@ -312,8 +312,8 @@ func TestNewerFiles(t *testing.T) {
 	s.write("new.bundle", bytes.Replace(s.read("shop.bundle"), []byte(bundleHead), []byte("aergo bundle 2\n"), 1))
 	s.tooOld("clone new.bundle copy")
 	s.write("new.directory", version2(s.read("shop.directory")))
-	s.tooOld("dd verify new.directory")
-	s.tooOld("proof verify row.proof --directory new.directory")
+	s.tooOld("-C shop dd verify ../new.directory")
+	s.tooOld("-C shop proof verify ../row.proof --directory ../new.directory")
 	s.write("new.promise", line("aergo-promise-v1 ", version2([]byte{0xa0})))
 	s.tooOld("proof promise new.promise")
 

@@ -290,6 +290,5 @@ func TestRoomForShortProofs(t *testing.T) {
 	}
 
 	s.write("short.proof", short)
-	s.tooOld("proof verify short.proof")
 	s.tooOld("-C shop proof verify ../short.proof")
 }
