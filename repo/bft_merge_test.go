@@ -83,10 +83,6 @@ func TestApprovalsReachAllProducers(t *testing.T) {
 		for _, m := range machines {
 			m.fetch(s.asks(s.serve(), m.key))
 		}
-		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil { // the new rules are in force after it
-			t.Fatal(err)
-		}
-		c.stands(machines, "99")
 		acme, bolt := machines["acme"], machines["bolt"]
 		acme.works(s, "eu", "main", 9)
 		merge := func() error {
@@ -108,7 +104,7 @@ func TestApprovalsReachAllProducers(t *testing.T) {
 		if err := merge(); err != nil {
 			t.Errorf("with an approval: %v", err)
 		}
-		c.stands(machines, "90")
+		c.stands(machines, "91")
 		if _, err := acme.CherryPick(ctx, s.key, "eu", repo.PickOptions{Into: "main"}); code(err) != "AG0552" {
 			t.Errorf("a cherry-pick without approvals: %v", err)
 		}
@@ -259,13 +255,13 @@ func TestAnOldDirectoryAvoidsNoApproval(t *testing.T) {
 		if _, err := dock.Merge(soon, s.key, "eu", repo.MergeOptions{Into: "main", Disclose: true}); code(err) != "AG0808" {
 			t.Errorf("a merge without an approval: %v", err)
 		}
-		if _, err := machines["acme"].Call(ctx, keyOf("acme"), sells(1)); err != nil {
-			t.Errorf("a sale meanwhile: %v", err)
+		if stock := dock.query("main", stockOf); stock != "100\n" {
+			t.Errorf("the merge counts without an approval: the stock is %s", stock)
 		}
-		until(t, "the sale counts, and the merge does not", func() bool { return dock.query("main", stockOf) == "99\n" })
+		dock.fetch(s.asks(at, keyOf("dock")))
 		if answers, err := machines["bolt"].Repository.Run(ctx, nil, dock.askedBy(keyOf("bolt"), repo.Approve{Source: "eu", Into: "main"})); err != nil || answers[0].Approval == nil {
 			t.Fatalf("the approval: %+v, %v", answers, err)
 		}
-		c.stands(machines, "90")
+		c.stands(machines, "91")
 	})
 }

@@ -151,7 +151,7 @@ func TestOneProducerSpoilsTheCallOfAnother(t *testing.T) {
 	})
 }
 
-// TestOtherRulesBeforeTheFirstBlock: the owner appoints producers, and asks for approvals later. Nobody has to make room for others.
+// TestOtherRulesBeforeTheFirstBlock: the owner appoints producers, and protects the invariants later. Nobody has to make room for others.
 func TestOtherRulesBeforeTheFirstBlock(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
@@ -159,7 +159,7 @@ func TestOtherRulesBeforeTheFirstBlock(t *testing.T) {
 		var minutes atomic.Int64
 		names := []string{"acme", "bolt", "cargo", "dock"}
 		s, _, machines := gather(t, repo.Options{Now: func() time.Time { return time.Now().Add(time.Duration(minutes.Load()) * time.Minute) }}, names...)
-		s.protect("main", ledger.Protection{Council: accountsOf(names...), Approvals: 1})
+		s.protect("main", ledger.Protection{Council: accountsOf(names...), Invariants: true})
 		at := s.serve()
 		minutes.Add(40)
 		for _, m := range machines {

@@ -98,7 +98,8 @@ func TestMergesNeedApprovals(t *testing.T) {
 	if answers, err := s.Repository.Run(ctx, s.key, carols.Request); err != nil || answers[0].Approval.Account != accountOf("carol") || answers[0].Approval.Branch != "main" {
 		t.Errorf("%+v, %v", answers, err)
 	}
-	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)}) // does not outdate them
+	_, err = s.Call(ctx, s.key, sells(1)) // it would bypass them
+	s.wants("AG0549", err)
 	if list, _, err := request.Approved(s.Ledger(), "main", s.head("dev").Head, ""); err != nil || len(list) != 3 {
 		t.Errorf("%v, %v", list, err)
 	}
@@ -123,6 +124,7 @@ func TestMergesNeedApprovals(t *testing.T) {
 	}
 	s.verify()
 	s.reopen(func(string) {})
+	s.protect("main", ledger.Protection{})
 	s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)})
 	s.protect("main", ledger.Protection{Approvals: 2})
 	_, err = s.Undo(ctx, s.key, "main", 1, "")
@@ -215,7 +217,7 @@ func TestForgedProtection(t *testing.T) {
 		}},
 	} {
 		t.Run(c.what, func(t *testing.T) {
-			s := guardedTown(t, 210+uint64(i), ledger.Protection{Approvals: 2})
+			s := guardedTown(t, 210+uint64(i), ledger.Protection{})
 			s.call("", "shop", "sell", args{"sku": "tea", "n": int64(1)})
 			s.protect("main", ledger.Protection{Approvals: 2})
 			s.branch("late") // fast-forward would do, were main not protected
