@@ -29,9 +29,16 @@ func UpdateTeamAfter(a *command.Context, command *cmdline.Command) {
 		return
 	}
 	a.TeamUpdated = true
-	if err := updateTeam(a); err != nil {
-		a.LeftUndone("The team's keys and tables were not updated: %s\n  To try again, run in a clone: aergo pull", human.Clean(err.Error()))
+	err := updateTeam(a)
+	if err == nil {
+		return
 	}
+
+	tell := a.LeftUndone
+	if fault.Is(err, fault.RestoredFolder) { // it is the work of the replica that this one was copied from
+		tell = a.Warn
+	}
+	tell("The team's keys and tables were not updated: %s\n  To try again, run in a clone: aergo pull", human.Clean(err.Error()))
 }
 
 func updateTeam(a *command.Context) error {
