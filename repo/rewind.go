@@ -191,7 +191,8 @@ func (w *rewinder) try(ctx context.Context, d *draft) (err error) {
 	if err = sqlcontract.ErrFull; w.plan.FitsBlock() {
 		err = w.plan.Steps(ctx, rewind.Whole, func(s rewind.Step) error { return w.runStep(d, s) })
 	}
-	if errors.Is(err, sqlcontract.ErrFull) || fault.Is(err, fault.RevertTooLarge) {
+	hasTooManyBytes := w.plan.IsLarge() && fault.Is(err, fault.MalformedTransaction)
+	if errors.Is(err, sqlcontract.ErrFull) || fault.Is(err, fault.RevertTooLarge) || hasTooManyBytes {
 		next := "Let the producer of the branch do it, or revert the transactions one by one: aergo revert --tx ID\n" +
 			"A validator can sign the rows in parts, which others see as they arrive: aergo restore REV --in-parts"
 		return fault.New(fault.RevertTooLarge, next, "%d rows would have to change at once, and are too large for one transaction", w.plan.Counts.Rows())
