@@ -97,7 +97,7 @@ func (m *team) hasAllRows(contract string, rows int, flags []string) bool {
 	m.Helper()
 	query := append([]string{"query", "SELECT count(*) FROM " + contract + ".rows", "--format", "csv", "-q"}, flags...)
 	out, err := m.command("ann/shop", query...).CombinedOutput()
-	if err != nil && strings.Contains(string(out), "no such table") {
+	if err != nil && strings.Contains(string(out), "there is no contract") {
 		return false
 	}
 	if lines := strings.Fields(string(out)); err != nil || len(lines) != 2 || lines[1] != fmt.Sprint(rows) {
