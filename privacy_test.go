@@ -40,13 +40,15 @@ func TestAHandlerOffersOnlyTheDraftsThatTheProgramHasNamed(t *testing.T) {
 func TestAChangeOfRolesSendsNoOtherWork(t *testing.T) {
 	o := newOffice(t)
 	admin := open(t, "", o.options(o.hire(aergo.Admin)))
+	check(admin.Migrate(ctx, files("bar.sql", shopSource)))
+	must(admin.Sync(ctx))
 	tour := must(admin.Branch(ctx, "tour"))
 	must(tour.Sync(ctx))
 	exec(tour, "CALL shop.sell('tea', 1)")
 	exec(admin, "CALL shop.sell('tea', 3)")
 
 	colleague := keys.PublicLine(must(keys.New(nil)), "")
-	for _, role := range []aergo.Role{aergo.Writer, "shop.clerk"} {
+	for _, role := range []aergo.Role{aergo.Writer, "bar.clerk"} {
 		check(admin.Grant(ctx, colleague, role))
 		check(admin.Revoke(ctx, colleague, role))
 	}
