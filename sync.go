@@ -69,7 +69,11 @@ func (db *DB) Discard(ctx context.Context, id string) error {
 	if err != nil {
 		return fault.New(fault.InvalidValue, "Pass the ID of a Refusal.", "%q is not the id of a write", id)
 	}
-	if err := client.CheckStaysHere(db.repo.Ledger(), transaction); err != nil {
+	err = client.CheckStaysHere(db.repo.Ledger(), transaction)
+	if fault.Is(err, fault.StateConflict) {
+		return fault.New(fault.StateConflict, "Call DB.Sync, which reports what has become of the write.", "%w", err)
+	}
+	if err != nil {
 		return err
 	}
 	return db.repo.Drop(transaction)
