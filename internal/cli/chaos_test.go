@@ -306,7 +306,7 @@ func (c *chaos) takeOver() {
 	c.beside.Wait()
 	c.tell("%s: kill -9, and %s takes over", c.producer.name, c.standby.name)
 	c.producer.stop(syscall.SIGKILL)
-	if text := c.standby.aergo("AG0512 AG0707", "branch", "takeover", "--json"); text == "" {
+	if text := c.standby.aergo("AG0512 AG0707", "branch", "takeover", "--abandon-blocks", "--json"); text == "" {
 		c.producer.start() // the stand-by was the producer already, or lacks a block on which others rely
 		return
 	}
