@@ -350,7 +350,7 @@ func (o *orgLife) removePerson(l *orgLedger) *orgAccount {
 	if o.oneIn(2) {
 		o.removeAtHome(person, manager)
 	} else {
-		o.administer(manager, l, func() { o.remove(person) }, "remove", person.name)
+		o.administer(manager, l, func() { o.remove(person) }, "remove", person.name, "--yes")
 	}
 	return person
 }

@@ -53,7 +53,7 @@ func TestAMergedRowIsComputedDifferently(t *testing.T) {
 	s.commit("UPDATE line SET qty = 0.5 WHERE id = 1")
 
 	before := s.dump()
-	s.prints(`the index "cents" for row id=1`, "merge", "draft")
+	s.refuses(`the index "cents" for row id=1`, "merge", "draft")
 	s.equal("the file", s.dump(), before)
 	s.aergo("switch", "draft")
 	s.refuses("--force", "switch", "main")

@@ -68,7 +68,7 @@ func TestNothingOverwritesAFile(t *testing.T) {
 		s.sql(writes("dan"))
 		allRefuse("uncommitted changes")
 		s.refuses("other content", "checkout", "app", s.checkedOut("other").file, "--force")
-		s.aergo("sql", "DELETE FROM post")
+		s.refuses("The working copy was not updated", "sql", "DELETE FROM post")
 		s.has("SELECT count(*) FROM post", "3")
 		s.aergo("checkout", "app", "--force")
 		s.has("SELECT count(*) FROM post", "0")

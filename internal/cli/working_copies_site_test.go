@@ -87,7 +87,7 @@ func (s site) sql(script string) string {
 func (s site) commit(sql string) {
 	s.Helper()
 	s.sql(sql)
-	s.aergo("commit")
+	s.aergo("commit", "--delete-all") // the stories have so few rows that some delete all
 }
 
 // dump returns the content of the file apart from sqlite_sequence, and the result of its integrity check.
