@@ -232,7 +232,7 @@ var harmless = map[string]string{
 	"it is CreateBranch, or makes a branch that never leaves this replica; mallory.txtar tries it": `CreateOwnBranch`,
 	"it asks the directory for the role admin; team_private_branch.txtar lets an editor try it":    `TrackOrigin`,
 	"it changes what only this repository has: names, a setting, an open merge, what is kept of files": `AbortMerge Archive Collect DeleteBranch Drop
-		NoteRedone RenameBranch SetCallTimeout SetTakesSource Switch SwitchAt Unsettle`,
+		NoteOffered NoteRedone RenameBranch SetCallTimeout SetTakesSource Switch SwitchAt Unsettle`,
 	"it keeps what has been verified, and its signers are asked for":                                                  `Fetch FetchFile FollowBucket Keep KeepGitTag NoteFile Refresh TakeBackDirectory TakeDirectory`,
 	"it asks the right to read for whoever asks":                                                                      `As Files Hear Judge MissingFiles Moved Node Readable ReadableByPeer Reconfigured Take Unpublished WriteBundle`,
 	"it executes blocks that are here, to note that they are right":                                                   `ExecuteBranch`,
@@ -242,6 +242,8 @@ var harmless = map[string]string{
 	"it does what Run and Reject do, with requests that a fetch has brought":                                          `ReturnRefusals RunContributions RunStored`,
 	"it is Run, or it hands signed requests to the origin, which judges them":                                         `Deliver`,
 	"it only plans, or it is Ask, Deliver and Call: TestPrepareRevocationRefusesBeforeAnyChange":                      `PrepareRevocation`,
+	"it is a view, whose transactions are judged as any others":                                                       `AsOneChange`,
+	"it is CreateBranch and RequestMerge; large_change_on_host.txtar lets an editor try it":                           `OnSideBranch`,
 	"it only reads a counter of this replica":                                                                         `NextKey`,
 	"the tests' own": `Append Beside ServedPatience CallClaiming ChangesAt CheckStore Contents Direct FinalAnswers MayBring Meet MergeCarelessly MergeUnseen Order Queued RecordDecision SetBudget State Store TakeFrom Transactions Unseen`,
 }

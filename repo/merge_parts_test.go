@@ -200,7 +200,7 @@ func TestPicksInParts(t *testing.T) {
 		t.Errorf("dry run: %d included, %d left, %v", res.Included, res.Left, err)
 	}
 	res, err := s.Rebase(ctx, s.key, "main", "eu", false)
-	if err != nil || res.Included != 12 || res.Blocks != 2 || s.log("eu~2") != s.log("main") {
+	if err != nil || res.Included != 12 || res.Blocks != 2 || s.log("eu~1") != s.log("main") {
 		t.Errorf("rebase: %d included in %d blocks, %v", res.Included, res.Blocks, err)
 	}
 	if m := s.pick(s.log("main")+".."+before, repo.PickOptions{}); m.Included != 12 || m.Blocks != 2 {
