@@ -294,8 +294,12 @@ func sayPlaced(a *command.Context, t horde.Tables, id objectstore.Hash, handed [
 		}
 		j.Nodes, lines = append(j.Nodes, at.String()), append(lines, []string{"  " + human.Clean(m.Name), does, "aergo clone " + at.String()})
 	}
-	if len(lines) < a.Flags.Int("copies") {
-		a.LeftUndone("Only %d of %d replicas found a node with enough space. The others are created when more nodes join.", len(lines), a.Flags.Int("copies"))
+	wanted := a.Flags.Int("copies")
+	if a.Flags.IsSet("nodes") && !a.Flags.IsSet("copies") { // the user cannot expect more replicas than they have named nodes
+		wanted = min(wanted, len(strings.Split(a.Flags.String("nodes"), ",")))
+	}
+	if len(lines) < wanted {
+		a.LeftUndone("Only %d of %d replicas found a node with enough space. The others are created when more nodes join.", len(lines), wanted)
 	}
 	a.Done("%s will keep this ledger.", human.Plural(len(lines), "node"))
 	a.Columns(lines)
