@@ -319,7 +319,7 @@ func TestMergeInBrowser(t *testing.T) {
 	cora.does("cora sees which sale falls out", chromedp.Navigate(ledger+"compare/main...eu"), sees("td", "CHECK would break: stock >= 0"))
 	cora.does("cora asks for the merge", submits(ask), sees("main", "✓ You have asked for this merge"), sees("main li", "cora"))
 	approved("the sales")
-	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices"), clicks(`a[href*="kind=consistent"]`), sees("legend", "item › tea › price"), sees(ask+" button:enabled", "Ask")) // only then nothing moves any more
+	cora.does("cora sees a conflict", chromedp.Navigate(ledger+"compare/main...prices?kind=consistent"), sees("legend", "item › tea › price"), sees(ask+" button:enabled", "Ask")) // only then nothing moves any more
 	cora.does("cora takes the new price, and no note", clicks(`input[name$=price][value=theirs]`), clicks(`input[value=null]`), submits(ask), sees("main", "✓ You have asked for this merge"),
 		finds(`input[name$=note][value=null]:checked`), chromedp.Navigate(ledger+"requests"), sees("main li", "gets no value"))
 	anna.does("anna sees the rows of these choices", chromedp.Navigate(ledger+"compare/main...prices"), sees("main", "the choices that were asked for"), sees("main", "420 → 450"))

@@ -108,7 +108,7 @@ before_the_backup() {
   member cat boss shop producer
   member dan lab assays writer
   member leaver boss shop writer
-  as boss/shop branch protect main --approvals 1
+  as boss/shop branch protect main
   as boss/shop token new till --call notes.put
   TILL=till:$(secret)
   as boss/shop token new old --call notes.put
@@ -184,6 +184,7 @@ check() {
   as boss/shop team
   says newcomer
   ! grep -q leaver out || fail "the leaver is in the organisation"
+  as boss/shop branch protect main --approvals 1 # only here, because it ends direct writes
   as boss/shop request merge 1
   echo "shop proposed" >>written
   for clone in boss/shop ann/shop cat/shop newcomer/shop dan/assays boss/later; do
