@@ -109,11 +109,7 @@ func (s signer) produceDeploy(ctx context.Context, q sqlcontract.Request, opts [
 		sign = signedAlready(t)
 	}
 	if series != nil {
-		res, err := s.deployHeld(ctx, sign)
-		if err != nil {
-			return res, err
-		}
-		return res, s.grantEditorsHeld(ctx, q)
+		return s.deployHeld(ctx, q, sign)
 	}
 
 	var maxChanges uint64 = allRows

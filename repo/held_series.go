@@ -10,6 +10,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/opaque"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/repo/internal/commit"
+	"github.com/aergo-git/aergo-git/sqlcontract"
 )
 
 // A heldSeries has the blocks that this replica makes for AsUnit. They are the blocks that its deploys and Writers make anyway, but the
@@ -100,12 +101,21 @@ func (r *Repository) finishNext(ctx context.Context, d *draft) (branch.Block, er
 	return block, nil
 }
 
-// deployHeld runs a deploy in the next block of the view's series. The queue cannot do that, because it builds on the head.
-func (s signer) deployHeld(ctx context.Context, sign signFunc) (Result, error) {
+// deployHeld runs a deploy and its first grants in the next block of the view's series. The queue cannot do that, because it builds
+// on the head.
+func (s signer) deployHeld(ctx context.Context, deploy sqlcontract.Request, sign signFunc) (Result, error) {
+	grants, err := s.signFirstGrants(deploy) // before the block, which is made twice for a remote key
+	if err != nil {
+		return Result{}, err
+	}
+
 	var out outcome
 	run := func(d *draft, _ int) (err error) {
 		out, err = d.deploy(ctx, sign)
-		return err
+		if err != nil || out.state != txDone {
+			return err
+		}
+		return d.runGrants(grants)
 	}
 	made := func(_, _ int, block objectstore.Hash) { out.setBlock(block) }
 

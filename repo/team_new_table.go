@@ -67,24 +67,34 @@ func (g *group) noteTeamTable(member Call) error {
 	return err
 }
 
-// grantEditorsHeld runs the grants after a deploy in the series of a view.
-func (s signer) grantEditorsHeld(ctx context.Context, deploy sqlcontract.Request) error {
+// signFirstGrants signs the result of firstGrants.
+func (s signer) signFirstGrants(deploy sqlcontract.Request) (signed []sqlcontract.VerifiedTransaction, err error) {
 	grants, err := s.firstGrants(deploy)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	run := func(d *draft, i int) error {
-		t, err := s.sign(grants[i].request())
+	for _, grant := range grants {
+		t, err := s.sign(grant.request())
+		if err != nil {
+			return nil, err
+		}
+		signed = append(signed, t)
+	}
+	return signed, nil
+}
+
+// runGrants runs the grants that follow a deploy in its block.
+func (d *draft) runGrants(grants []sqlcontract.VerifiedTransaction) error {
+	for _, t := range grants {
+		out, err := d.runTransaction(t, d.r.timeout)
 		if err != nil {
 			return err
 		}
-		out, err := d.runTransaction(t, s.r.timeout)
-		if err != nil {
-			return err
+		if out.why != nil {
+			return out.why
 		}
-		return out.why
 	}
-	return s.r.runInBlocks(ctx, s, s.r.ledger.Now(), len(grants), run, func(int, int, objectstore.Hash) {})
+	return nil
 }
 
 // firstGrants returns the calls that follow a request which has run after the signer's state. There are none unless it has made a
