@@ -41,7 +41,7 @@ func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOption
 		return Result{}, err
 	}
 	if o.MergesWhole {
-		if r, err = r.AsOneChange(); err != nil {
+		if r, err = r.AsOneChange(ctx); err != nil {
 			return Result{}, err
 		}
 		r.replacesList = o.ReplacesList
@@ -65,7 +65,11 @@ func (r *Repository) AsUnit(ctx context.Context, key crypto.Signer, o UnitOption
 
 // AsOneChange returns a view whose transactions claim to be one unit, although they take effect as they come. Adjacent blocks that have
 // nothing else are one change of the history, see [ledger.Ledger.Continues].
-func (r *Repository) AsOneChange() (view *Repository, err error) {
+func (r *Repository) AsOneChange(ctx context.Context) (view *Repository, err error) {
+	if err := r.admitWrite(ctx); err != nil {
+		return nil, err
+	}
+
 	view = r.view()
 	opaque.Store(&view.observer, opaque.Load(&r.observer))
 	view.unit, err = r.newUnitID()

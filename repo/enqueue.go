@@ -115,7 +115,8 @@ func (d *draft) runTransaction(t sqlcontract.VerifiedTransaction, timeout time.D
 // omitsFailure reports whether the block leaves out a transaction that fails. That holds for edits, whose refused values would otherwise
 // reach every reader. The call of an action keeps its receipt, even if it has a name that imports use.
 func (d *draft) omitsFailure(h sqlcontract.Header) bool {
-	return !d.recordsFailures && !d.preview && waiting.IsEditHeader(h) && !merge.MayBeImport(h)
+	isRecorded := d.recordsFailures || d.r.recordsRefusals || d.preview
+	return !isRecorded && waiting.IsEditHeader(h) && !merge.MayBeImport(h)
 }
 
 // addChanges adds the changed rows to the outcome of the last transaction, as its signer may see them. It leaves them out if they are

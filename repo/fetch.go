@@ -102,15 +102,15 @@ func (r *Repository) TakeDirectory(ctx context.Context, data []byte) (Taken, err
 	return r.replica().TakeDirectory(ctx, data)
 }
 
-// BundleOptions narrow a bundle. With the zero value, it has all that the replica shows. The fields are:
-//
-//	Since      a revision that the reader has already, with all its ancestors
-//	Branches   names, or patterns such as eu/*; empty means all branches
-//	NoFiles    leave out the contents of files
-//	NoWaiting  leave out the changes that wait for a block
-//	NoLocal    leave out scratch, local-only and deleted branches, which no bundle has
-//	Shallow    leave out the transactions of old blocks, if this replica lacks them
-type BundleOptions = replicate.BundleOptions
+// BundleOptions narrow a bundle. With the zero value, it has all that the replica shows.
+type BundleOptions struct {
+	Since     string   // a revision that the reader has already, with all its ancestors
+	Branches  []string // names, or patterns such as eu/*; empty means all branches
+	NoFiles   bool     // leave out the contents of files
+	NoWaiting bool     // leave out the changes that wait for a block
+	NoLocal   bool     // leave out scratch, local-only and deleted branches, which no bundle has
+	Shallow   bool     // leave out the transactions of old blocks, if this replica lacks them
+}
 
 // WriteBundle writes the ledger in the format of OpenBundle. If the bundle would lack something that the options do not leave out, it
 // fails with AG0766 and writes nothing. That includes branches which key may not read.
@@ -122,7 +122,7 @@ func (r *Repository) WriteBundle(ctx context.Context, to io.Writer, key crypto.S
 		return err
 	}
 
-	return r.replica().WriteBundle(ctx, to, key, o)
+	return r.replica().WriteBundle(ctx, to, key, replicate.BundleOptions(o))
 }
 
 // OpenBundle returns the ledger in a file. The file need not be trusted.

@@ -213,9 +213,9 @@ var unasked = map[string]string{
 		SignedForTeam CloseMerge ForgetMoves LogMove RemoveBranch WithHeldValues`,
 	"they take what the caller has read": `Bodies RecentBodies Changes EachChange RecentLayouts ContractStates Entry Describe BranchByID DiffTable DiffWith HeadState ContractState TreeOf TreeIn Nearest Judged Ran Since Partial MergeInput Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held PastFor
 		Pins Speaker Remains Counts MayContinue MayMerge Within CutOff Stands Later Behind DirectoryBranches StateFor OtherLine ChosenAt Message TableName BroughtEvents MissingEvents StoredKey DeploysOf RowDiffs
-		RetryCommand CheckShareableBlock MayMergeInto SharedHead`,
+		RetryCommand CheckShareableBlock MayMergeInto SharedHead ChangeOf ChangeUpTo Continues Lands`,
 	"they tell a reader nothing, or what he gave: TestReaderSeesNoLocalPast": `Reflog MovesOf RowName`,
-	"they tell what an account may do, which they are given":                 `Access AccessOf GuardStatements CheckUnrestricted HasReadRules Filter CheckAction CheckHeader CheckTransaction MayProduce MayWrite MayRun CheckRead ExportDirectory AccountFor KeysOf`,
+	"they tell what an account may do, which they are given":                 `Access AccessOf GuardStatements CheckUnrestricted HasReadRules Filter CheckAction CheckHeader CheckTransaction MayProduce MayWrite MayRun CheckRead ExportDirectory ExportReplacement IsSoleProducer MayChangeFiles AccountFor KeysOf`,
 	"they tell nothing that the ledger id and main do not":                   `ID Owner ErasedIDs ErasedFile Origins Current CurrentName Shallow Period Free Called For CurrentEngine CheckWritable`,
 }
 

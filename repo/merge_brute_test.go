@@ -67,7 +67,7 @@ func newBrute(t *testing.T, seed uint64) *brute {
 		heads: map[string]*bruteBlock{}, grants: map[string][]string{"alice": {"*"}}, kinds: map[string]int{}, bumps: [2]int{4, 4}, registered: map[string]bool{"main": true}, stays: lasting{}}
 	w.story = &story{T: t, key: keyOf("alice"), dir: t.TempDir()}
 	w.random = rand.NewChaCha8([32]byte{byte(seed)})
-	w.o = repo.Options{Now: func() time.Time { w.clock = w.clock.Add(time.Second); return w.clock }, Random: w}
+	w.o = repo.Options{Now: func() time.Time { w.clock = w.clock.Add(time.Second); return w.clock }, Random: w, RecordRefusals: true}
 	r, err := repo.InitOn(w.disk, w.dir, w.key, w.o)
 	if err != nil {
 		t.Fatal(err)

@@ -190,7 +190,7 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 	if err := r.replica().SendRequestFiles(ctx, to, ready); err != nil {
 		return err
 	}
-	if err := r.NoteOffered(ready); err != nil {
+	if err := r.NoteOffered(ctx, ready); err != nil {
 		return err
 	}
 	var verdicts []sync.Verdict
@@ -226,7 +226,7 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 	}
 	err = r.pipeline.Update(func(b objectstore.Batch) error {
 		for i, v := range verdicts {
-			if v.Word != sync.Waiting {
+			if _, isJudged := judged[i]; isJudged || v.Word != sync.Waiting { // it may have run since the verdict
 				continue
 			}
 			if err := request.NoteSent(r.ledger, b, ready[i].ID); err != nil {
@@ -256,7 +256,11 @@ func (r *Repository) deliver(ctx context.Context, to Target, ready []request.Sta
 }
 
 // NoteOffered notes that stored requests leave this replica, so that deleting them here no longer undoes them.
-func (r *Repository) NoteOffered(list []request.Status) error {
+func (r *Repository) NoteOffered(ctx context.Context, list []request.Status) error {
+	if err := r.admitWrite(ctx); err != nil {
+		return err
+	}
+
 	return r.pipeline.Update(func(b objectstore.Batch) error {
 		for _, st := range list {
 			if err := request.NoteOffered(r.ledger, b, st.ID); err != nil {

@@ -48,7 +48,7 @@ func (s signer) writeBeside(ctx context.Context, write func(side signer) error) 
 	if err := s.checkMayWriteBeside(); err != nil {
 		return block, err
 	}
-	view, err := s.r.AsOneChange()
+	view, err := s.r.AsOneChange(ctx)
 	if err != nil {
 		return block, err
 	}

@@ -57,7 +57,7 @@ func TestNobodyMergesForgedResults(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer from.Close()
-			did, err := s.Fetch(ctx, from, repo.FetchOptions{Branches: []string{"m/x"}})
+			did, err := s.Fetch(ctx, from, repo.FetchOptions{Branches: []string{"m/x"}, Execute: repo.ExecuteNone})
 			if err != nil || len(did.Branches) != 1 || did.Branches[0].Refused != nil {
 				t.Fatalf("%+v %v", did, err)
 			}

@@ -36,7 +36,7 @@ func (s signer) produceTeamTable(ctx context.Context, unit Call, deploy sqlcontr
 
 	var err error
 	if !s.r.unit.IsKnown() {
-		if s.r, err = s.r.AsOneChange(); err != nil {
+		if s.r, err = s.r.AsOneChange(ctx); err != nil {
 			return Result{}, err
 		}
 	}

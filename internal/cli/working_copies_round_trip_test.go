@@ -72,7 +72,11 @@ func (s site) checkHistory(n int, edit func(i int)) {
 	for i := range n {
 		edit(i)
 		dumps = append(dumps, s.dump())
-		s.aergo("track", s.file)
+		if i == 0 {
+			s.aergo("track", s.file)
+		} else {
+			s.aergo("commit", "--delete-all") // some edits drop the last table
+		}
 		s.aergo("branch", fmt.Sprint("v", i))
 	}
 	s.checkClean()

@@ -9,6 +9,7 @@ import (
 	"github.com/aergo-git/aergo-git/internal/base/prolly"
 	"github.com/aergo-git/aergo-git/ledger"
 	"github.com/aergo-git/aergo-git/ledger/proof/internal/check"
+	"github.com/aergo-git/aergo-git/ledger/proof/short"
 	"github.com/aergo-git/aergo-git/ledger/stamp"
 	"github.com/aergo-git/aergo-git/objectstore"
 	"github.com/aergo-git/aergo-git/sqlcontract"
@@ -26,10 +27,9 @@ type Options struct {
 	Accept    Gaps              // the gaps with which a proof is still valid
 }
 
-// Gaps are the reasons for which a signed proof may show what the ledger does not have: the name of an unregistered Branch, a head that
-// is Unpublished, and one that is Unconfirmed, because the directory has since named other signers or an anchor. A proof with a gap
-// fails with AG0604, unless [Options] accept it.
-type Gaps = check.Gaps
+// Gaps are the reasons for which a signed proof may show what the ledger does not have. A proof with a gap fails with AG0604, unless
+// [Options] accept it.
+type Gaps = short.Gaps
 
 // AllGaps accepts every gap, for a caller that only reads what a proof says.
 func AllGaps() Gaps { return Gaps{Branch: check.AnyBranch, Unpublished: true, Unconfirmed: true} }
@@ -73,7 +73,7 @@ func (o Options) judge(data []byte, counts func(Proven) error) (Report, error) {
 	if err := cmp.Or(counts(in), in.head.Extends(o.Extends)); err != nil {
 		return Report{}, err
 	}
-	if err := in.head.CheckGaps(o.Accept); err != nil {
+	if err := in.head.CheckGaps(check.Gaps(o.Accept)); err != nil {
 		return Report{}, err
 	}
 	rep := in.report()

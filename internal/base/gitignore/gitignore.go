@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/aergo-git/aergo-git/internal/base/atomicfile"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 )
 
@@ -70,8 +71,12 @@ func Add(dir, pattern string) error {
 }
 
 func appendPattern(path, pattern string) error {
-	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() { // Git follows no link, and it could lead anywhere
-		return nil
+	mode := fs.FileMode(0o644)
+	if info, err := os.Lstat(path); err == nil {
+		if !info.Mode().IsRegular() { // Git follows no link, and it could lead anywhere
+			return nil
+		}
+		mode = info.Mode().Perm()
 	}
 	old, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -84,11 +89,5 @@ func appendPattern(path, pattern string) error {
 	if lines[len(lines)-1] != "" {
 		pattern = "\n" + pattern
 	}
-
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = file.WriteString(pattern + "\n")
-	return errors.Join(err, file.Close())
+	return atomicfile.Replace(path, append(old, pattern+"\n"...), mode)
 }

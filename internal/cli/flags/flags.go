@@ -47,7 +47,7 @@ func Global() []ucli.Flag {
 		&ucli.BoolFlag{Name: "read-only", Usage: "do not write to the repository's folder"},
 		&ucli.BoolFlag{Name: "json", Usage: "print JSON"},
 		&ucli.StringFlag{Name: "format", Usage: "print rows as `F`: table, csv, md or json"},
-		&ucli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "confirm a plan without a question; this accepts no loss that the command finds"},
+		&ucli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "confirm a plan without a question, but accept no loss"},
 		&ucli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "print only results, warnings and errors"},
 		&ucli.BoolFlag{Name: "version", Usage: "print the version"},
 	}

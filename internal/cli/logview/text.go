@@ -44,6 +44,7 @@ func ShortText(s changelog.Sentence, used int) string {
 // A Format says what the first lines of a change have.
 type Format struct {
 	FullID  bool
+	NoTime  bool
 	Verbose bool // the number of the block; nothing is shortened
 }
 
@@ -56,6 +57,8 @@ func (f Format) Print(p *render.Printer, c Change, node, margin string) {
 	when := p.Date(c.Newest.Time) + "  " // it does not count for the width, or too little room would be left for the sentence
 	if f.Verbose {
 		when = fmt.Sprintf("#%d  %s", c.Newest.Number, when)
+	} else if f.NoTime {
+		when = ""
 	}
 	if len(c.Newest.Refs) > 0 {
 		refs = "(" + human.Clean(strings.Join(c.Newest.Refs, ", ")) + ")  "

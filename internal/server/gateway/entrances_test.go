@@ -122,7 +122,9 @@ func (p *program) byHTTP(ctx context.Context, c repo.Call) reply {
 	body, err := json.Marshal(map[string]any{"contract": c.Contract, "action": c.Action, "args": c.Args, "idempotency_key": c.IdempotencyKey})
 	p.check(err)
 	text, err := p.ask(ctx, p.till, "POST", "/api/v1/LEDGER/calls", string(body), "")
-	p.check(err)
+	if err != nil && !strings.HasPrefix(err.Error(), "422") { // a refusal has its receipt too
+		p.check(err)
+	}
 	var receipt struct{ Code, Next string }
 	p.check(json.Unmarshal([]byte(text), &receipt))
 	return reply{receipt.Code, receipt.Next}

@@ -28,7 +28,7 @@ func TestElectionVectors(t *testing.T) {
 		Receipt   string `json:"receipt,omitempty"`
 	}
 	var steps []step
-	r := must(oldledger.Init(t.TempDir(), owner, 2, repo.Options{Now: func() time.Time { return written }, Random: rand.NewChaCha8([32]byte{26})}))
+	r := must(oldledger.Init(t.TempDir(), owner, 2, repo.Options{Now: func() time.Time { return written }, Random: rand.NewChaCha8([32]byte{26}), RecordRefusals: true}))
 	defer r.Close()
 	l, ctx := r.Ledger(), t.Context()
 	account := func(name string) objectstore.Account { return keys.Account(ledgertest.Key(name)) }

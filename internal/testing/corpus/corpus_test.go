@@ -62,7 +62,7 @@ func TestEngine2Vectors(t *testing.T) {
 	tier.Slow(t)
 	t.Log("SQLite", sqlite.Source)
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	p := &player{T: t, branch: "main", Repository: must(oldledger.Init(t.TempDir(), owner, 2, repo.Options{Now: func() time.Time { return now }, Random: rand.NewChaCha8([32]byte{2})}))}
+	p := &player{T: t, branch: "main", Repository: must(oldledger.Init(t.TempDir(), owner, 2, repo.Options{Now: func() time.Time { return now }, Random: rand.NewChaCha8([32]byte{2}), RecordRefusals: true}))}
 	defer p.Close()
 	var got []step
 	for line := range strings.Lines(string(must(os.ReadFile("testdata/steps.txt")))) {

@@ -120,8 +120,9 @@ func (d *Device) resolveByCommand() error {
 		c := open.Conflicts[0]
 		log.Printf("conflict: %s %s: base %v, ours %v, theirs %v %s", c.Kind, c.Path, c.Base, c.Ours, c.Theirs, c.Text)
 		_, err := d.command(append([]string{"resolve"}, d.choiceFor(c)...)...)
-		isEnded := fault.Is(err, fault.NoSuchConflict) // by a block that the follower has fetched since; if it is not, the loop fails
-		if err != nil && !isEnded && !fault.Is(err, fault.ReplayDiffers) {
+		isEnded := fault.Is(err, fault.NoSuchConflict)  // by a block that the follower has fetched since; if it is not, the loop fails
+		isFileBehind := fault.Is(err, fault.PartlyDone) // the working copy has edits that are not committed yet
+		if err != nil && !isEnded && !isFileBehind && !fault.Is(err, fault.ReplayDiffers) {
 			return err
 		}
 	}

@@ -24,7 +24,7 @@ func (e *refusedCall) Unwrap() error { return e.why }
 
 func (e *refusedCall) Error() string {
 	t := e.table
-	text := fmt.Sprintf("%ss %d to %d of %s were not written", t.line, e.first, e.last, short(t.From))
+	text := fmt.Sprintf("%ss %d to %d of %s were refused", t.line, e.first, e.last, short(t.From))
 	if e.culprit > 0 {
 		text += fmt.Sprintf(", because of %s %d", t.line, e.culprit)
 	}

@@ -293,23 +293,22 @@ func (k interrupting) Sign(random io.Reader, message []byte, o crypto.SignerOpts
 	return k.Signer.Sign(random, message, o)
 }
 
-func TestAWriteDuringAnImportIsNotOverwritten(t *testing.T) {
-	for id, want := range map[int][2]string{
-		1: {"changed the row 1 of list during the import", "[1 Nice 1][2 Graz 2][3 Oslo 3]"},
-		2: {"1 updated", "[1 Lyon 10][2 Nice 2][3 Oslo 3]"},
-	} {
-		o, in := openWithList(t, "update", "id,n\n1,10\n")
-		session, _, err := o.gateway.Open(o.client(), "office")
-		o.check(err)
-		change, err := o.plan(o.Context(), session, o.encode(o.reviews(in)))
-		o.check(err)
+func TestAWriteDuringAnImportWaitsForIt(t *testing.T) {
+	o, in := openWithList(t, "update", "id,n\n1,10\n")
+	session, _, err := o.gateway.Open(o.client(), "office")
+	o.check(err)
+	change, err := o.plan(o.Context(), session, o.encode(o.reviews(in)))
+	o.check(err)
 
-		write := sync.OnceFunc(func() { o.executes(fmt.Sprint("UPDATE list.list SET town = 'Nice' WHERE id = ", id)) })
-		result, err := change.Run(o.Context(), interrupting{ledgertest.Key("alice"), write})
-		session.Close()
-		o.expect(fmt.Sprint(result, err), want[0])
-		o.has("main", "SELECT * FROM list.list", want[1])
-	}
+	var writer sync.WaitGroup
+	write := sync.OnceFunc(func() {
+		writer.Go(func() { o.executes("UPDATE list.list SET town = 'Nice' WHERE id = 1") })
+	})
+	result, err := change.Run(o.Context(), interrupting{ledgertest.Key("alice"), write})
+	session.Close()
+	writer.Wait()
+	o.expect(fmt.Sprint(result, err), "1 updated")
+	o.has("main", "SELECT * FROM list.list", "[1 Nice 10][2 Graz 2][3 Oslo 3]")
 }
 
 func TestThePlanNamesAndCountsTheTable(t *testing.T) {

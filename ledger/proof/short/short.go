@@ -32,6 +32,16 @@ type Options struct {
 	Accept    Gaps         // the gaps with which a proof is still valid
 }
 
+// Gaps are the reasons for which a proof with valid signatures may show what the ledger does not have.
+type Gaps struct {
+	// Branch is the name of an unregistered branch, or * for any. Any writer can make such a branch, and give it any name.
+	Branch string
+	// Unpublished is a head that its producer has not published, and can still undo.
+	Unpublished bool
+	// Unconfirmed is a head that the branch may have dropped, because the directory has since named other signers or an anchor.
+	Unconfirmed bool
+}
+
 // Report has the facts that a proof shows. A consistency proof has neither Row nor Call: it shows only that Head extends Block.
 type Report struct {
 	Basis
@@ -46,10 +56,6 @@ type (
 	Basis = check.Report
 	// Signers has the Producer, or the Quorum of validators. Unpublished is set if the producer may still undo the head.
 	Signers = check.Signers
-	// Gaps are the reasons for which a signed proof may show what the ledger does not have: the name of an unregistered Branch (* for
-	// any), a head that is Unpublished, and one that is Unconfirmed, because the directory has since named other signers or
-	// an anchor.
-	Gaps = check.Gaps
 	// Notice has the Text of an unusual finding, or of a check that was not possible.
 	Notice = check.Notice
 	// Row has a Contract, Table, Key, Columns and Cells. Cells is nil if the table has no row with the key. Hidden names the
@@ -67,7 +73,7 @@ func Verify(data []byte, o Options) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if err := s.CheckGaps(o.Accept); err != nil {
+	if err := s.CheckGaps(check.Gaps(o.Accept)); err != nil {
 		return Report{}, err
 	}
 	return Report{s.Report, s.Row, s.Call, s.Stamps(o.Witnesses, openWitness)}, nil

@@ -17,14 +17,14 @@ import (
 	"github.com/aergo-git/aergo-git/sync"
 )
 
-// BundleOptions narrow a bundle. With the zero value, it has all that the replica shows.
+// BundleOptions narrow a bundle. The public repo.BundleOptions describes them.
 type BundleOptions struct {
-	Since     string   // a revision that the reader has already, with all its ancestors
-	Branches  []string // names, or patterns such as eu/*; empty means all
-	NoFiles   bool     // leave out the contents of files
-	NoWaiting bool     // leave out the changes that wait for a block
-	NoLocal   bool     // leave out the branches that never leave this replica
-	Shallow   bool     // leave out the transactions of old blocks, if this replica lacks them
+	Since     string
+	Branches  []string
+	NoFiles   bool
+	NoWaiting bool
+	NoLocal   bool
+	Shallow   bool
 }
 
 // WriteBundle writes a bundle, see repo.Repository.WriteBundle.

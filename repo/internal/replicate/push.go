@@ -89,12 +89,17 @@ func (r *Replica) pushBlocks(ctx context.Context, key crypto.Signer, to Target, 
 	if err := r.checkOperator(did.Fetched.signers); err != nil {
 		return did, err
 	}
-	if !scope.isLimited {
-		scope.ready, err = r.ReadyToPush(key) // includes the calls of blocks that the fetch has just dropped
+	ready, err := r.ReadyToPush(key) // includes the calls of blocks that the fetch has just dropped
+	if err != nil {
+		return did, err
+	}
+	if scope.isLimited {
+		ready, err = r.withContainedMerges(scope.ready, ready)
 		if err != nil {
 			return did, err
 		}
 	}
+	scope.ready = ready
 	out, err := r.planBlocks(key, key, scope, did.Fetched, o.Remote)
 	if err != nil {
 		return did, err
@@ -166,6 +171,27 @@ func (r *Replica) forwardable(key crypto.Signer, kept []request.Status) (ready [
 		}
 	}
 	return ready, nil
+}
+
+// withContainedMerges adds to a list the stored merges whose sources are ancestors of the list's sources. Their blocks leave anyway, and
+// reviewers need their side branches to follow a merge that was restated twice.
+func (r *Replica) withContainedMerges(list, stored []request.Status) ([]request.Status, error) {
+	all := slices.Clone(list)
+	for _, later := range list {
+		for _, earlier := range stored {
+			if later.Request.Kind != request.Merge || earlier.Request.Kind != request.Merge || earlier.ID == later.ID {
+				continue
+			}
+			isContained, err := r.ledger.History().IsAncestor(earlier.Merging().Source, later.Merging().Source)
+			if err != nil {
+				return nil, err
+			}
+			if isContained {
+				all = append(all, earlier)
+			}
+		}
+	}
+	return all, nil
 }
 
 // pushToEmptyHost sends the owner's ledger to a host that denied the fetch. The host accepts it if the

@@ -48,7 +48,7 @@ func (s *shop) wantOn(branch, what string, write func() error) {
 
 func TestASwitchRedirectsNoMethod(t *testing.T) {
 	// These take a key, but do not move the current branch.
-	const others = `Archive AsUnit CallAhead CatchUp Change CreateBranch CreateOwnBranch Deliver Enroll MergeWaitingImports NewWriter Node PrepareRevocation PrepareWork
+	const others = `Archive AsUnit CallAhead CatchUp Change CreateBranch CreateOwnBranch Deliver Enroll MergeWaitingImports NewWriter Node OnSideBranch PrepareRevocation PrepareWork
 		Push PushRequests PushWork ReconcileWith Redo Reject ReturnRefusals Run RunContributions SetPolicy SwitchAt TrackOrigin UpdateTeam`
 	arguments := map[string][]any{
 		"Alter":        {[]string{"CREATE TABLE shop.post (id INTEGER PRIMARY KEY)"}},

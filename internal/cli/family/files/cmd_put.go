@@ -59,7 +59,7 @@ func runPut(a *command.Context, c *ucli.Context) error {
 	if err != nil {
 		return err
 	}
-	r, err = sending.Sending(a, r).AsOneChange()
+	r, err = sending.Sending(a, r).AsOneChange(a.Ctx)
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func LogCommand(a *command.Context) *cmdline.Command {
 		Flags: []ucli.Flag{
 			&ucli.BoolFlag{Name: "graph", Usage: "draw how the branches are connected"},
 			&ucli.BoolFlag{Name: "all", Usage: "show the blocks of all branches"},
-			&ucli.BoolFlag{Name: "oneline", Usage: "as in Git; with --verbose, leave out the lists of calls"},
+			&ucli.BoolFlag{Name: "oneline", Usage: "leave out the times, or with --verbose the lists of calls"},
 			&ucli.BoolFlag{Name: "verbose", Aliases: []string{"v"}, Usage: "print each block with its number, time, whole message and calls"},
 			&ucli.BoolFlag{Name: "patch", Aliases: []string{"p"}, Usage: "print the changed rows"},
 			&ucli.BoolFlag{Name: "stat", Usage: "print how many rows each change has in each table"},
@@ -235,7 +235,7 @@ func (l *changeLog) print(c logview.Change) error {
 		l.a.Say("%s", line)
 	}
 	if isShown {
-		format := logview.Format{FullID: l.flags.Bool("full-id"), Verbose: l.flags.Bool("verbose")}
+		format := logview.Format{FullID: l.flags.Bool("full-id"), NoTime: l.flags.Bool("oneline"), Verbose: l.flags.Bool("verbose")}
 		format.Print(&l.a.Printer, c, node, margin)
 	}
 	for _, line := range below {

@@ -103,7 +103,7 @@ func requestList(a *command.Context, c *ucli.Context) error {
 		}
 		return printRequests(a, list)
 	}
-	if err := r.NoteOffered(list); err != nil {
+	if err := r.NoteOffered(a.Ctx, list); err != nil {
 		return err
 	}
 	_ = signing.SayStuck(a, list) // the file is written for the others

@@ -6,6 +6,7 @@ import (
 
 	ucli "github.com/urfave/cli/v2"
 
+	"github.com/aergo-git/aergo-git/branch"
 	"github.com/aergo-git/aergo-git/internal/base/fault"
 	"github.com/aergo-git/aergo-git/internal/cli/cmdline"
 	"github.com/aergo-git/aergo-git/internal/cli/command"
@@ -35,7 +36,7 @@ func UpdateTeamAfter(a *command.Context, command *cmdline.Command) {
 	}
 
 	tell := a.LeftUndone
-	if fault.Is(err, fault.RestoredFolder) { // it is the work of the replica that this one was copied from
+	if fault.Is(err, fault.RestoredFolder) || fault.Is(err, branch.ShallowCode) { // it is the work of the replica that this one was copied from
 		tell = a.Warn
 	}
 	tell("The team's keys and tables were not updated: %s\n  To try again, run in a clone: aergo pull", human.Clean(err.Error()))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/aergo-git/aergo-git/internal/base/lazyregexp"
+	"github.com/aergo-git/aergo-git/internal/base/slicesx"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
 	"github.com/aergo-git/aergo-git/internal/server/output/human"
 	"github.com/aergo-git/aergo-git/ledger"
@@ -51,7 +52,7 @@ func (w Words) Changes(l Line) []Sentence {
 	lead := l.lead()
 	sentences := []Sentence{w.change(l, lead)}
 	for i, c := range l.changes {
-		if i != lead && !c.setsUp(l.changes[lead]) {
+		if i != lead && !slices.ContainsFunc(l.changes, c.setsUp) {
 			sentences = append(sentences, w.change(l, i))
 		}
 	}
@@ -64,8 +65,8 @@ func (w Words) Changes(l Line) []Sentence {
 // change describes the change at an index of a line.
 func (w Words) change(l Line, index int) Sentence {
 	c := l.changes[index]
-	if c.kind == imported && l.changes[0].contract == c.contract {
-		c.origin = l.changes[0].origin
+	if c.kind == imported {
+		c.origin = slicesx.Find(l.changes, func(setup Change) bool { return setup.setsUp(c) }).origin
 	}
 	s := w.sentence(c, w.phrase(c, l.Branch))
 	if upstream := w.pulledBranch(l); upstream != "" { // its rows are those of the branch itself, once more

@@ -147,12 +147,16 @@ CREATE ACTION fill() CONSTRUCTOR AS BEGIN INSERT INTO a (id, cents, day) VALUES 
 	same(t, "view", ask(`SELECT count("count(*)") FROM notes`), "0")
 }
 
-// Only the port enforces these types, so other writers can leave values that they do not allow.
+// A table of an earlier release has no checks for its types, so other writers can have left values that these do not allow.
 func TestExportWidensColumnsWithUnfitValues(t *testing.T) {
 	server, l := postgres(t), serve(t)
 	same(t, "setup", psql(t, l.url, `CREATE TYPE mood AS ENUM ('sad');
 CREATE TABLE t (id int PRIMARY KEY, m mood DEFAULT 'sad', a int[], s smallint CHECK (s > 0));
 CREATE INDEX by_member ON t USING gin (a);`), "")
+	for _, check := range []string{"m_is_mood", "a_is_integer_array", "s_is_smallint"} {
+		_, err := l.Alter(t.Context(), l.key, "", "ALTER TABLE public.t DROP CONSTRAINT "+check)
+		ok(t, err)
+	}
 	_, err := l.Exec(t.Context(), l.key, "", "INSERT INTO public.t VALUES (1, 'odd', 'no array', 99999)")
 	ok(t, err)
 

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/aergo-git/aergo-git/internal/engine/importactions"
 	"github.com/aergo-git/aergo-git/internal/server/host/mergerequest"
@@ -52,15 +51,14 @@ func (s *shop) exec(branch, sql string) repo.Result {
 }
 
 // imports signs the calls of an import, each in a block of its own. A text with brackets has rows, and another one is a key to remove.
-func (s *shop) imports(message string, created time.Time, calls ...string) {
+func (s *shop) imports(view *repo.Repository, calls ...string) {
 	s.Helper()
 	for _, text := range calls {
 		call := repo.Call{Contract: "firms", Action: "remove_firms", Args: map[string]any{"symbol": text}, GasLimit: sqlcontract.MaxGas}
 		if strings.HasPrefix(text, "[") {
 			call.Action, call.Args = "load_firms", map[string]any{"rows": text, "update": 1}
 		}
-		w := sure(s.WithMessage(message).NewWriter(keyOf("alice"), "", 1, func(_ int, _ repo.Result, err error) { s.noError(err) }))
-		w.Created = created
+		w := sure(view.NewWriter(keyOf("alice"), "", 1, func(_ int, _ repo.Result, err error) { s.noError(err) }))
 		s.noError(w.Add(s.Context(), 0, call))
 		s.noError(w.Close(s.Context()))
 	}
@@ -77,16 +75,16 @@ func openWithImport(t *testing.T) *shop {
 	s := open(t)
 	table := importactions.Table{Name: "firms", Columns: []importactions.Column{{Name: "symbol", Type: "TEXT", InKey: true}, {Name: "city", Type: "TEXT"}}}
 	source := "DIALECT 2;\nCREATE TABLE firms (symbol TEXT PRIMARY KEY, city TEXT);\n" + table.Actions(true)
-	sure(s.WithMessage("Import april.csv").Deploy(t.Context(), keyOf("alice"), "", "firms", source))
-	s.imports("Import april.csv", time.Now(), `[["A","Oslo"],["B","Rome"]]`, `[["C","Bern"]]`)
+	importing := sure(s.WithMessage("Import april.csv").AsOneChange(t.Context()))
+	sure(importing.Deploy(t.Context(), keyOf("alice"), "", "firms", source))
+	s.imports(importing, `[["A","Oslo"],["B","Rome"]]`, `[["C","Bern"]]`)
 	return s
 }
 
 func TestAnImportIsOneLine(t *testing.T) {
 	s := openWithImport(t)
-	now := time.Now()
-	s.imports("", now, `[["A","Riga"],["D","Linz"]]`, "B")
-	s.imports("", now.Add(time.Millisecond), `[["E","Kiel"]]`)
+	s.imports(sure(s.AsOneChange(t.Context())), `[["A","Riga"],["D","Linz"]]`, "B")
+	s.imports(sure(s.AsOneChange(t.Context())), `[["E","Kiel"]]`)
 
 	s.historyBegins("/shop/history",
 		"owner imported a file into firms: 1 new",
@@ -100,10 +98,6 @@ func TestAnImportIsOneLine(t *testing.T) {
 	}
 	s.expect("/shop/rows/firms/firms?key=C", "owner imported april.csv, ", "!load_firms")
 	s.expect("/shop/history.json", "firms.load_firms(")
-
-	s.imports("Of release 1.1", time.Now(), `[["F","Bonn"]]`)
-	s.imports("Of release 1.1", time.Now().Add(time.Millisecond), "E")
-	s.historyBegins("/shop/history", "owner imported a file into firms: 1 new, 1 removed · Of release 1.1")
 }
 
 func TestEditsAndSchemaChangesInWords(t *testing.T) {
@@ -127,7 +121,7 @@ func TestEditsAndSchemaChangesInWords(t *testing.T) {
 	sure(s.Call(t.Context(), keyOf("alice"), repo.Call{Contract: ledger.RoleContract, Action: "grant", Args: role}))
 	s.historyBegins("/shop/history", "owner gave owner the role clerk in shop")
 	s.put("main", "/a.txt", "<b>")
-	s.historyBegins("/shop/history", "owner saved the file /a.txt · set up the files · gave aergofs to the team")
+	s.historyBegins("/shop/history", "owner saved the file /a.txt", "owner set up the files · gave aergofs to the team")
 }
 
 func TestAMergeIsOneLine(t *testing.T) {

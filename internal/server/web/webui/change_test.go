@@ -58,7 +58,7 @@ func TestAnImportIsOneChange(t *testing.T) {
 	s.call("", "add_item", map[string]any{"sku": "jug", "stock": 1})
 
 	for back := 1; back <= blocks; back++ {
-		page := fmt.Sprint("/shop/blocks/main~", back)
+		page := s.pageOfBlock(back)
 		s.expect(page, "column list.zip_code", ">Zip Code<", "<del>Lyon</del> → <ins>Nantes</ins>", `<tr class="removed">`, `<tr class="new">`, "!jug")
 		s.expect(s.revertOf(page), "<del>Nantes</del> → <ins>Lyon</ins>", "Graz", "Oslo", `data-change="revert"`)
 	}
@@ -70,6 +70,12 @@ func TestAnImportIsOneChange(t *testing.T) {
 	removal := sure(s.Ledger().Block("main~1")).Calls[0].Transaction
 	s.expect("/shop/transactions/"+removal.String(), "a larger change")
 	s.expect(s.revertOf("/shop/transactions/"+removal.String()), "<del>Nantes</del> → <ins>Lyon</ins>")
+}
+
+// pageOfBlock returns the path of the block that is some blocks before the head of main.
+func (s *shop) pageOfBlock(back int) string {
+	number := int(sure(s.Ledger().Branch("main")).Number) - back
+	return "/shop/blocks/" + sure(s.Ledger().Resolve(fmt.Sprint("main#", number))).String()
 }
 
 // openWithRename returns a shop whose branch work has edited a column that main has renamed, so that a merge must restate the edit.
@@ -95,7 +101,7 @@ func TestRestatedMergeIsOneChange(t *testing.T) {
 		}
 
 		for back := range merged.Blocks {
-			page := fmt.Sprint("/shop/blocks/main~", back)
+			page := s.pageOfBlock(back)
 			s.expect(page, "merged the branch work", "<del>2</del> → <ins>42</ins>", "!did not arrive")
 			s.expect(s.revertOf(page), "<del>42</del> → <ins>2</ins>")
 		}

@@ -2,14 +2,10 @@ package check
 
 import "github.com/aergo-git/aergo-git/internal/base/fault"
 
-// Gaps are the reasons for which a proof with valid signatures may show a row or a call that the ledger does not have. A verifier
-// refuses such a proof unless it accepts the gap.
+// Gaps are the gaps that a verifier accepts. The public short.Gaps describes them.
 type Gaps struct {
-	// Branch is the name of an unregistered branch, or AnyBranch. Any writer can make such a branch, and give it any name.
-	Branch string
-	// Unpublished is a head that its producer has not published, and can still undo.
+	Branch      string
 	Unpublished bool
-	// Unconfirmed is a head that the branch may have dropped, because the directory has since named other signers or an anchor.
 	Unconfirmed bool
 }
 
