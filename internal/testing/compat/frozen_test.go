@@ -272,7 +272,7 @@ func TestLedgersOfTheFirstRelease(t *testing.T) {
 		s.ok("clone club.bundle club2")
 		s.ok("-C club2 branch restore main")
 		for _, dir := range []string{"-C club ", "-C club2 "} {
-			s.ok(dir + "migrate")
+			s.ok(dir + "migrate --yes")
 			s.ok(dir + "call people.enrol id=3 name=Ida")
 			if out := s.ok(dir+"log --json", "Otto", "Ida"); strings.Contains(out, "Erika") {
 				t.Errorf("the erased name is back:\n%s", out)
@@ -285,12 +285,12 @@ func TestLedgersOfTheFirstRelease(t *testing.T) {
 		s.ok("clone bucket restored --ledger " + id)
 		s.ok("-C restored "+items, "tea,475,3,")
 		s.ok("-C restored cat /paper.txt", "We pay 100.\n")
-		s.ok("-C mine migrate")
+		s.ok("-C mine migrate --yes")
 		s.ok("-C mine call shop.sell sku=tea n=1")
 		s.ok("-C mine "+items, "tea,475,3,")
 		s.ok("-C mine verify")
 
-		s.ok("-C shop migrate")
+		s.ok("-C shop migrate --yes")
 		s.run("-C shop call shop.sell sku=mint n=1 --idempotency-key order-1") // it has run, and counts once
 		s.ok("-C shop "+items, stock)
 		s.ok("-C shop call shop.add_item sku=rum price=900 stock=3")
@@ -314,7 +314,7 @@ func TestRequestOfTheFirstRelease(t *testing.T) {
 	on(t, written.AddDate(0, 0, 1), func(t *testing.T) {
 		s := unpack(t)
 		s.refuses("-C shop submit ../waiting.request", "aergo migrate")
-		s.ok("-C shop migrate")
+		s.ok("-C shop migrate --yes")
 		s.run("-C shop submit ../ran.request") // it has run, and counts once
 		s.ok("-C shop submit ../waiting.request")
 		s.ok("-C shop "+items, "mint,310,43,", "tea,475,4,")

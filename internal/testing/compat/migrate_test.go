@@ -98,6 +98,7 @@ func TestMigrationKeepsTheRowsOfEveryBlock(t *testing.T) {
 		s.ok("-C new show "+s.field("-C new log -n 1", "transaction"), "imported")
 		s.fails("-C new merge prices --consistent --dry-run", "deploy notes would be excluded: it has expired [AG0431]") // as it would have in the old ledger
 		s.ok("-C new merge late --consistent --disclose")
+		s.ok("-C new branch -D try") // a scratch branch, which no clone gets
 		s.ok("-C new gc")
 		s.ok("clone new copy --verify full --key owner-new")
 		s.ok("-C copy verify --full")

@@ -75,7 +75,7 @@ func shareTown(s shell, program string) {
 
 	// After the upgrade both builds write the ledger, and verify each other's blocks. Only the old gas is not recomputed.
 	other.refuses("-C town call library.restock", "aergo migrate")
-	other.ok("-C town migrate")
+	other.ok("-C town migrate --yes")
 	other.ok("-C town call library.survey")
 	other.ok("-C town call library.restock --branch west")
 	s.ok("-C town call library.restock")
@@ -87,7 +87,7 @@ func shareTown(s shell, program string) {
 	// A merge first executes the old blocks that have arrived unexecuted.
 	other.ok("clone town.bundle unexecuted --verify state")
 	other.ok("-C unexecuted branch restore --all --yes")
-	other.ok("-C unexecuted migrate")
+	other.ok("-C unexecuted migrate --yes")
 	other.refuses("-C unexecuted merge west --consistent", "1 conflict")
 	other.ok("-C unexecuted resolve --theirs")
 	s.ok("-C unexecuted verify --full")

@@ -76,7 +76,7 @@ func (s shell) upgradeFolder(dir string) {
 	} else {
 		s.ok("-C " + dir + " sql --yes CREATE~TABLE~early.note~(id~INTEGER~PRIMARY~KEY)")
 	}
-	s.ok("-C "+dir+" migrate", "The ledger has engine 3, and is the team's.")
+	s.ok("-C "+dir+" migrate --yes", "The ledger has engine 3, and is the team's.")
 	s.ok("-C "+dir+" migrate", "Nothing to do")
 	wantRows("after migrate")
 
@@ -143,7 +143,7 @@ func TestEngine1IsReadOnly(t *testing.T) {
 	s.ok("init private --origin copy")
 	s.ok("-C private call shop.sell sku=tea n=1")
 
-	s.ok("-C office migrate", "engine 3") // the server runs it
+	s.ok("-C office migrate --yes", "engine 3") // the server runs it
 	s.ok("-C copy pull --verify full")
 	s.ok("-C copy dd show", "engine 3")
 }
@@ -155,7 +155,7 @@ func TestMigrateKeepsAnOpenMerge(t *testing.T) {
 	s.refuses("migrate office", "aergo -C office migrate")
 	s.refuses("-C office migrate --key bob", "AG0501")
 	s.ok("-C office dd engine 2") // as after an interruption
-	s.ok("-C office migrate", "Moved to dialect 2: notes, shop, towns.",
+	s.ok("-C office migrate --yes", "Moved to dialect 2: notes, shop, towns.",
 		"bobs stays in dialect 1, because only its owner",
 		"stats stays in dialect 1, because its deploy would be refused", "column clerk can have several values")
 	s.ok("-C office contract show shop", "DIALECT 2;")
@@ -177,7 +177,7 @@ func TestMigrateChangesNoResult(t *testing.T) {
 		Moved   []string
 		Staying []struct{ Contract, Reason string }
 	}
-	check(json.Unmarshal([]byte(s.ok("-C books migrate --json")), &done))
+	check(json.Unmarshal([]byte(s.ok("-C books migrate --yes --json")), &done))
 	if done.Engine != 3 || !slices.Equal(done.Moved, []string{"cost", "desk"}) || len(done.Staying) != 2 {
 		t.Fatalf("%+v", done)
 	}
@@ -201,12 +201,12 @@ func TestMigrateWaitsForOtherAdmins(t *testing.T) {
 	s.ok("-C office dd threshold 2")
 
 	for range 2 { // an engine follows only the one before it
-		s.refuses("-C office migrate", "other admins must sign")
+		s.refuses("-C office migrate --yes", "other admins must sign")
 		request := s.field("-C office request", "id")
 		s.ok("-C office request sign --yes --key ann " + request)
 		s.ok("-C office submit " + request)
 	}
-	s.ok("-C office migrate", "Moved to dialect 2", "engine 3")
+	s.ok("-C office migrate --yes", "Moved to dialect 2", "engine 3")
 	s.ok("-C office call shop.sell sku=tea n=1")
 }
 
@@ -220,7 +220,7 @@ func TestMigrateInTheCloneOfAServer(t *testing.T) {
 	server := s.daemon("-C office serve")
 	s.ok("clone --key ann " + server.url + "/office anns")
 
-	s.ok("-C anns migrate", "Moved to dialect 2: towns.", "next push")
+	s.ok("-C anns migrate --yes", "Moved to dialect 2: towns.", "next push")
 	s.ok("-C anns push")
 	s.ok("-C office contract show towns", "DIALECT 2;")
 }
@@ -237,7 +237,7 @@ func TestMigrateOnAHost(t *testing.T) {
 	s.refuses("-C first sql INSERT~INTO~note~VALUES~(3)", "aergo migrate")
 	s.refuses("-C first request merge 1", "aergo migrate")
 
-	s.ok("-C first migrate", "Moved to dialect 2: db.")
+	s.ok("-C first migrate --yes", "Moved to dialect 2: db.")
 	s.ok("-C second migrate", "Nothing to do")
 	s.ok("-C second sql INSERT~INTO~note~VALUES~(3)")
 	s.ok("-C second request merge 1", "is merged")

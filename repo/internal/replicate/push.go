@@ -173,10 +173,10 @@ func (r *Replica) forwardable(key crypto.Signer, kept []request.Status) (ready [
 	return ready, nil
 }
 
-// withContainedMerges adds to a list the stored merges whose sources are ancestors of the list's sources. Their blocks leave anyway, and
-// reviewers need their side branches to follow a merge that was restated twice.
+// withContainedMerges puts before a list the stored merges whose sources are ancestors of the list's sources. Their blocks leave anyway,
+// and reviewers need their side branches to follow a merge that was restated twice.
 func (r *Replica) withContainedMerges(list, stored []request.Status) ([]request.Status, error) {
-	all := slices.Clone(list)
+	var contained []request.Status
 	for _, later := range list {
 		for _, earlier := range stored {
 			if later.Request.Kind != request.Merge || earlier.Request.Kind != request.Merge || earlier.ID == later.ID {
@@ -187,11 +187,11 @@ func (r *Replica) withContainedMerges(list, stored []request.Status) ([]request.
 				return nil, err
 			}
 			if isContained {
-				all = append(all, earlier)
+				contained = append(contained, earlier)
 			}
 		}
 	}
-	return all, nil
+	return append(contained, list...), nil
 }
 
 // pushToEmptyHost sends the owner's ledger to a host that denied the fetch. The host accepts it if the
