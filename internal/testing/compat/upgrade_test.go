@@ -83,7 +83,11 @@ func (s shell) upgradeFolder(dir string) {
 	s.ok("-C " + dir + " sql --yes CREATE~TABLE~probe.note~(id~INTEGER~PRIMARY~KEY)")
 	s.ok("-C " + dir + " sql INSERT~INTO~probe.note~VALUES~(7)")
 	s.ok("-C "+dir+" query SELECT~id~FROM~probe.note --format csv", "id\n7\n")
-	s.ok("-C " + dir + " verify --full --accept-erased")
+	verify := "-C " + dir + " verify --full --accept-erased"
+	if dir == "mine" { // this private ledger has never fetched the files of its origin
+		verify += " --accept-missing-files"
+	}
+	s.ok(verify)
 }
 
 // upgradeReleasedFolders runs upgradeFolder on the folders of all releases and on the samples of release 1.0. An empty program is this code.
