@@ -12,6 +12,7 @@ import (
 
 func TestSettingsOfferWhatTheVisitorMayDo(t *testing.T) {
 	s := openWithImport(t)
+	s.exec("", "DELETE FROM firms.firms WHERE symbol = 'C'")
 	s.change(dd.Grant{Role: dd.Writer, Pattern: "*", Account: keys.Account(keyOf("bob"))})
 	const table = "/shop/tables/firms/firms/settings"
 
