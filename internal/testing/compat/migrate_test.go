@@ -160,7 +160,7 @@ func TestMigratedBranchesMerge(t *testing.T) {
 			s.ok(in + "cherry-pick late --disclose")
 			s.ok(in+"show --trace "+s.field(in+"log late -n 1", "transaction"), "INSERT")
 			s.ok(in + "revert main")
-			s.fails(in+"rebase main --into eu --yes --key bob-new", "1 change was excluded:\n  imported: shop.sell(sku=cake, n=40)") // main has too little cake left
+			s.fails(in+"rebase main --into eu --yes --drop-calls --key bob-new", "1 change was excluded:\n  imported: shop.sell(sku=cake, n=40)") // main has too little cake left
 			s.ok(in + "verify --full")
 			s.ok("clone " + kind + " copy-" + kind + " --verify full --key owner-new")
 		}

@@ -170,9 +170,10 @@ func TestFoldersOfEveryRelease(t *testing.T) {
 		s := unzip(t, filepath.Join(release, "folders.zip"))
 		s.makePrivate()
 		s.ok("-C shop query SELECT~sku,price~FROM~shop.item~ORDER~BY~sku --format csv", "mint,310\ntea,475\n")
-		for _, dir := range []string{"shop", "mine", "copy", "mill", "ledgers/acme/shop"} {
+		for _, dir := range []string{"shop", "copy", "mill", "ledgers/acme/shop"} {
 			s.ok("-C " + dir + " verify --full")
 		}
+		s.ok("-C mine verify --full --accept-missing-files") // this private ledger has never fetched the files of its origin
 		s.ok("-C club verify")
 		s.ok("-C shop cat /paper.txt", "We pay 100.\n")
 		s.ok("-C shop token list", "robot")

@@ -40,7 +40,9 @@ func (d *Device) command(args ...string) (string, error) {
 
 	code := codePattern.FindString(stderr.String() + stdout.String())
 	listsConflicts := status == 1 && code == "" && strings.Contains(output, "conflict")
-	if status == 0 || listsConflicts {
+	// The device commits its file later, and so brings it up to date.
+	leavesFileBehind := code == fault.PartlyDone && strings.Contains(output, "The working copy was not updated")
+	if status == 0 || listsConflicts || leavesFileBehind {
 		return stdout.String(), nil
 	}
 	if code == "" {
@@ -120,9 +122,8 @@ func (d *Device) resolveByCommand() error {
 		c := open.Conflicts[0]
 		log.Printf("conflict: %s %s: base %v, ours %v, theirs %v %s", c.Kind, c.Path, c.Base, c.Ours, c.Theirs, c.Text)
 		_, err := d.command(append([]string{"resolve"}, d.choiceFor(c)...)...)
-		isEnded := fault.Is(err, fault.NoSuchConflict)  // by a block that the follower has fetched since; if it is not, the loop fails
-		isFileBehind := fault.Is(err, fault.PartlyDone) // the working copy has edits that are not committed yet
-		if err != nil && !isEnded && !isFileBehind && !fault.Is(err, fault.ReplayDiffers) {
+		isEnded := fault.Is(err, fault.NoSuchConflict) // by a block that the follower has fetched since; if it is not, the loop fails
+		if err != nil && !isEnded && !fault.Is(err, fault.ReplayDiffers) {
 			return err
 		}
 	}
