@@ -182,10 +182,11 @@ var aboutRows = []question{
 
 // besideRules are the other methods that take what the caller has read, by the reason why they are not in aboutRows.
 var besideRules = map[string]string{
-	"they share the check of one that is asked": `EachChange DiffWith Ran RowDiffs`,
-	"they begin with CheckUnrestricted":         `Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held`,
-	"they return a visible key, or their input": `StoredKey ChosenAt`,
-	"they are tools that no client reaches":     `TreeOf TreeIn ContractStates MergeInput PastFor`,
+	"they share the check of one that is asked":        `EachChange DiffWith Ran RowDiffs`,
+	"they begin with CheckUnrestricted":                `Overwritten OverwrittenAgain OverwrittenByCell TakenBack Held`,
+	"they return a visible key, or their input":        `StoredKey ChosenAt`,
+	"they are tools that no client reaches":            `TreeOf TreeIn ContractStates MergeInput PastFor`,
+	"they only tell which blocks one command has made": `ChangeOf ChangeUpTo Continues Lands`,
 	"they read only headers, names and the directory": `Describe BranchByID HeadState ContractState Nearest Since Partial Pins Speaker Remains Counts MayContinue MayMerge
 		Within Stands Later Behind DirectoryBranches StateFor OtherLine TableName CutOff RemoteHeads RetryCommand CheckShareableBlock MayMergeInto SharedHead`,
 }
