@@ -119,7 +119,16 @@ func runErase(a *command.Context, c *ucli.Context, r *repo.Repository) error {
 	if err != nil {
 		return err
 	}
-	return a.Document(eraseJSON{e.Transactions, e.Values, e.Unexecuted, elsewhere, append([]string{}, e.Branches...), append([]string{}, e.Tags...), jsonview.IDs(e.Spared), left})
+	return a.Document(eraseJSON{
+		Transactions: e.Transactions,
+		Values:       e.Values,
+		Unexecuted:   e.Unexecuted,
+		Elsewhere:    elsewhere,
+		Branches:     append([]string{}, e.Branches...),
+		Tags:         append([]string{}, e.Tags...),
+		Spared:       jsonview.IDs(e.Spared),
+		remnants:     left,
+	})
 }
 
 func fetchBeforeErasure(a *command.Context, c *ucli.Context, r *repo.Repository) (fetched bool, err error) {

@@ -87,7 +87,9 @@ func StandIn(a *command.Context, dir string, key crypto.Signer) (path string, do
 		return "", nil, err
 	}
 	done = func() { _ = tmp.Remove() }
-	r, did, err := repo.Clone(a.Ctx, filepath.Join(tmp.Path, filepath.Base(dir)), objectstore.Hash{}, from, repo.FetchOptions{Execute: repo.ExecuteNone}, repo.Options{})
+	folder := filepath.Join(tmp.Path, filepath.Base(dir))
+	options := repo.FetchOptions{Execute: repo.ExecuteNone}
+	r, did, err := repo.Clone(a.Ctx, folder, objectstore.Hash{}, from, options, repo.Options{})
 	if err == nil {
 		err = errors.Join(did.Err(), r.Close())
 	}
